@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPluginAPI
 import Foundation
 import Testing
 
@@ -14,7 +15,7 @@ struct ReassignmentPlanTests {
                 partition: TopicPartition(topic: "t", partition: Int32(number)), replicas: replicas,
                 byteCount: sizes?[number] ?? 100)
         }
-        let brokers = racks.enumerated().map { ReassignmentPlan.Broker(id: NodeID($0 + 1), rack: $1) }
+        let brokers = racks.enumerated().map { PlacementBroker(id: NodeID($0 + 1), rack: $1) }
         let plan = try ReassignmentPlan(
             partitions, on: brokers.filter { $0.id != gone }, replicationFactor: factor, balances: balances)
         var after = replicas

@@ -36,13 +36,13 @@ struct BrokerRegistrationTests {
     @Test func `a broker registers with the offset as its epoch and is let in`() throws {
         var cluster = try Cluster()
         let wanted = broker(3)
-        let epoch = try cluster.decide { controller, _ in
+        let answer = try cluster.decide { controller, _ in
             controller.register(wanted, nextOffset: 40, recovered: [])
         }
         var expected = wanted
         expected.epoch = 40
         expected.isFenced = false
-        #expect(epoch == 40)
+        #expect(answer.brokerEpoch == 40)
         #expect(cluster.controller.image.brokers == [3: expected])
     }
 
@@ -150,7 +150,7 @@ struct BrokerRegistrationTests {
         var cluster = try Cluster(brokers: 2)
         _ = try cluster.create(.manual("t", [(0, [2, 1])]), .manual("u", [(0, [2])]))
         func unregister(_ broker: NodeID) throws -> ErrorCode {
-            try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+            try cluster.decide { $0.decide(UnregisterBrokerRequest(brokerID: broker), for: .broker, using: $1) }
                 .errorCode
         }
         #expect(try unregister(3) == .brokerIdNotRegistered)

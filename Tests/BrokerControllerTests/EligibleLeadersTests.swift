@@ -357,7 +357,7 @@ struct EligibleLeadersTests {
         try cluster.commit(cluster.controller.fence(2))
         let gone = try #require(cluster.controller.image.brokers[2])
         for broker: NodeID in [1, 2] {
-            _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+            _ = try cluster.decide { $0.decide(UnregisterBrokerRequest(brokerID: broker), for: .broker, using: $1) }
         }
         try register(3, end: LogEnd(epoch: 0, offset: 5), &cluster)
         #expect(try partition(cluster).leader == -1)
@@ -374,7 +374,7 @@ struct EligibleLeadersTests {
         try register(2, end: LogEnd(epoch: 0, offset: 9), isDamaged: true, &cluster)
         try cluster.commit(cluster.controller.fence(2))
         for broker: NodeID in [1, 2] {
-            _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+            _ = try cluster.decide { $0.decide(UnregisterBrokerRequest(brokerID: broker), for: .broker, using: $1) }
         }
         try register(3, end: LogEnd(epoch: 0, offset: end), &cluster)
         #expect(try partition(cluster).leader == leader)
@@ -472,7 +472,7 @@ struct EligibleLeadersTests {
         try register(2, end: .unknown, isDamaged: true, &cluster)
         try cluster.commit(cluster.controller.fence(2))
         for broker: NodeID in [1, 2] {
-            _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+            _ = try cluster.decide { $0.decide(UnregisterBrokerRequest(brokerID: broker), for: .broker, using: $1) }
         }
         try register(3, end: LogEnd(epoch: 0, offset: 5), &cluster)
         #expect(try partition(cluster).leader == -1)

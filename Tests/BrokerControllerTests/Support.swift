@@ -45,9 +45,9 @@ struct Cluster {
     }
 
     /// Takes a decision, checks that deciding changed nothing, and commits it.
-    mutating func decide<Reply>(_ body: (Controller, inout SeededChance) -> Decision<Reply>) throws -> Reply {
+    mutating func decide<Reply>(_ body: (Controller, inout SeededChance) throws -> Decision<Reply>) throws -> Reply {
         let before = controller.image.records
-        let decision = body(controller, &generator)
+        let decision = try body(controller, &generator)
         #expect(controller.image.records == before, "a decision changes nothing")
         try commit(decision.records)
         return decision.reply

@@ -35,7 +35,9 @@ struct UpdateFeaturesTests {
             featureUpdates: levels.map { .init(feature: $0.0, maxVersionLevel: $0.1, upgradeType: type) },
             validateOnly: validateOnly)
         return try cluster.decide { controller, _ in
-            controller.updateFeatures(request, version: version, supported: supported)
+            do throws(KafkaError) {
+                return try controller.updateFeatures(request, version: version, supported: supported)
+            } catch { return Decision(reply: UpdateFeaturesResponse(error)) }
         }.errorCode
     }
 
@@ -124,7 +126,7 @@ struct UpdateFeaturesTests {
             .init(feature: "some.version", maxVersionLevel: 1, allowDowngrade: true)
         ])
         let reply = try cluster.decide { controller, _ in
-            controller.updateFeatures(down, version: 0, supported: supported)
+            try controller.updateFeatures(down, version: 0, supported: supported)
         }
         #expect(reply.errorCode == .none && reply.results.map(\.feature) == ["some.version"])
         #expect(try update(&cluster, ("some.version", 2), type: 9) == .invalidUpdateVersion)

@@ -16,7 +16,7 @@ extension Controller {
     package func register(
         _ broker: BrokerImage, nextOffset: Offset, recovered: [RecoveredLog],
         isCaughtUp: Bool = true, keepsItsDisk: Bool = false
-    ) -> Decision<Int64> {
+    ) -> Decision<BrokerRegistrationResponse> {
         var broker = broker
         broker.epoch = nextOffset
         broker.isFenced = true
@@ -34,7 +34,7 @@ extension Controller {
             }
             return isCaughtUp && partition.leader == -1 ? planner.change(number, of: topic) : nil
         }
-        return Decision(records: records, reply: nextOffset)
+        return Decision(records: records, reply: BrokerRegistrationResponse(brokerEpoch: nextOffset))
     }
 
     private static func byReplica(_ logs: [RecoveredLog]) -> [TopicID: [PartitionIndex: RecoveredLog]] {
@@ -189,12 +189,10 @@ extension BrokerRegistrationRequest: ControllerCommand {
             return Decision(records: records, reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
         }
         if let code = input.controller.refusal(of: self, isLocal: input.context.isLocal) { throw KafkaError(code) }
-        let registration = input.controller.register(
+        return input.controller.register(
             BrokerImage(self), nextOffset: input.controller.image.offset + 1,
             recovered: input.controller.recovered(by: self),
             isCaughtUp: input.context.isLocal, keepsItsDisk: recovered != nil && known?.epoch == previousBrokerEpoch)
-        return Decision(
-            records: registration.records, reply: BrokerRegistrationResponse(brokerEpoch: registration.reply))
     }
 }
 

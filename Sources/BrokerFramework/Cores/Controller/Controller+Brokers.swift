@@ -4,41 +4,6 @@ package import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
-    /// Decides that a broker that is gone for good is forgotten. What it led or was in sync with goes to those that are
-    /// still there.
-    package func unregister(_ request: UnregisterBrokerRequest) -> Decision<UnregisterBrokerResponse> {
-        guard let broker = image.brokers[request.brokerID] else {
-            let message = "Broker ID \(request.brokerID) is not currently registered."
-            return Decision(reply: UnregisterBrokerResponse(errorCode: .brokerIdNotRegistered, errorMessage: message))
-        }
-        guard broker.isFenced else {
-            let message = "Broker \(broker.id) is running; stop it before it is unregistered."
-            return Decision(reply: UnregisterBrokerResponse(errorCode: .invalidRequest, errorMessage: message))
-        }
-        let planner = PartitionPlanner(self)
-        let changes = partitionChanges { topic, number, partition in
-            // To give up what it alone has takes an unclean election.
-            if partition.lastKnownEligibleLeaderReplicas == [broker.id],
-                partition.eligibleLeaderReplicas.allSatisfy({ $0 == broker.id })
-            {
-                return nil
-            }
-            // Or what it may turn out to have alone, when the others have told.
-            if partition.countedOn.isEmpty, partition.cameBackWithLog(broker.id) { return nil }
-            // Otherwise nobody waits for it any more.
-            if partition.eligibleLeaderReplicas.contains(broker.id)
-                || partition.isr.isEmpty && partition.replicas.contains(broker.id)
-            {
-                return planner.change(
-                    number, of: topic, fallen: FallenReplica(broker.id, ends: [.none]), isDamaged: true)
-            }
-            return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
-        }
-        let record = UnregisterBrokerRecord(brokerID: broker.id, brokerEpoch: broker.epoch)
-        let reply = UnregisterBrokerResponse(errorMessage: nil)
-        return Decision(records: changes + [.unregisterBroker(record)], reply: reply)
-    }
-
     /// How many producer ids a broker gets at once.
     static let producerIDBlockSize = 1000
 
@@ -70,5 +35,35 @@ extension AllocateProducerIdsRequest: ControllerCommand {
 }
 
 extension UnregisterBrokerRequest: ClusterAlteration {
-    package func alter(_ input: inout DecisionInput) -> Decision<Response> { input.controller.unregister(self) }
+    /// Decides that a broker that is gone for good is forgotten. What it led or was in sync with goes to those that are
+    /// still there.
+    package func alter(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        guard let broker = input.controller.image.brokers[brokerID] else {
+            throw KafkaError(.brokerIdNotRegistered, "Broker ID \(brokerID) is not currently registered.")
+        }
+        guard broker.isFenced else {
+            throw KafkaError(.invalidRequest, "Broker \(broker.id) is running; stop it before it is unregistered.")
+        }
+        let planner = PartitionPlanner(input.controller)
+        let changes = input.controller.partitionChanges { topic, number, partition in
+            // To give up what it alone has takes an unclean election.
+            if partition.lastKnownEligibleLeaderReplicas == [broker.id],
+                partition.eligibleLeaderReplicas.allSatisfy({ $0 == broker.id })
+            {
+                return nil
+            }
+            // Or what it may turn out to have alone, when the others have told.
+            if partition.countedOn.isEmpty, partition.cameBackWithLog(broker.id) { return nil }
+            // Otherwise nobody waits for it any more.
+            if partition.eligibleLeaderReplicas.contains(broker.id)
+                || partition.isr.isEmpty && partition.replicas.contains(broker.id)
+            {
+                return planner.change(
+                    number, of: topic, fallen: FallenReplica(broker.id, ends: [.none]), isDamaged: true)
+            }
+            return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
+        }
+        let record = UnregisterBrokerRecord(brokerID: broker.id, brokerEpoch: broker.epoch)
+        return Decision(records: changes + [.unregisterBroker(record)], reply: Response(errorMessage: nil))
+    }
 }

@@ -1,6 +1,6 @@
 package import BrokerMetadata
 import BrokerPluginAPI
-import BrokerPrimitives
+package import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
@@ -9,35 +9,27 @@ extension Controller {
     /// - Parameter supported: what this node can work with.
     package func updateFeatures(
         _ request: UpdateFeaturesRequest, version: Int16, supported: [BrokerImage.Feature]
-    ) -> Decision<UpdateFeaturesResponse> {
-        do throws(KafkaError) {
-            var records: [MetadataRecord] = []
-            var seen: Set<String> = []
-            for update in request.featureUpdates {
-                guard seen.insert(update.feature).inserted else {
-                    throw KafkaError(.invalidRequest, "The feature \(update.feature.excerpt) is named more than once.")
-                }
-                let kind = version == 0 ? (update.allowDowngrade ? 2 : 1) : update.upgradeType
-                // An upgrade, a safe downgrade or an unsafe one.
-                guard kind >= 1, kind <= 3 else {
-                    throw Self.invalid(update, "The upgrade type \(kind) is unknown.")
-                }
-                guard try check(update, isUpgrade: kind == 1, supported) else { continue }
-                if update.feature == BrokerFeatures.eligibleLeaders { try checkEligibleLeaders(update, in: request) }
-                let record = FeatureLevelRecord(name: update.feature, featureLevel: update.maxVersionLevel)
-                records.append(.featureLevel(record))
-                if update.feature == BrokerFeatures.eligibleLeaders, update.maxVersionLevel > 0 {
-                    records += sharedMinInSyncReplicas + forgettingEligibleLeaders
-                }
+    ) throws(KafkaError) -> Decision<UpdateFeaturesResponse> {
+        var records: [MetadataRecord] = []
+        var seen: Set<String> = []
+        for update in request.featureUpdates {
+            guard seen.insert(update.feature).inserted else {
+                throw KafkaError(.invalidRequest, "The feature \(update.feature.excerpt) is named more than once.")
             }
-            var reply = UpdateFeaturesResponse(errorMessage: nil)
-            if version < 2 {
-                reply.results = request.featureUpdates.map { .init(feature: $0.feature, errorMessage: nil) }
+            let kind = version == 0 ? (update.allowDowngrade ? 2 : 1) : update.upgradeType
+            // An upgrade, a safe downgrade or an unsafe one.
+            guard kind >= 1, kind <= 3 else { throw Self.invalid(update, "The upgrade type \(kind) is unknown.") }
+            guard try check(update, isUpgrade: kind == 1, supported) else { continue }
+            if update.feature == BrokerFeatures.eligibleLeaders { try checkEligibleLeaders(update, in: request) }
+            let record = FeatureLevelRecord(name: update.feature, featureLevel: update.maxVersionLevel)
+            records.append(.featureLevel(record))
+            if update.feature == BrokerFeatures.eligibleLeaders, update.maxVersionLevel > 0 {
+                records += sharedMinInSyncReplicas + forgettingEligibleLeaders
             }
-            return Decision(records: request.validateOnly ? [] : records, reply: reply)
-        } catch {
-            return Decision(reply: request.response(to: error, version: version))
         }
+        var reply = UpdateFeaturesResponse(errorMessage: nil)
+        if version < 2 { reply.results = request.featureUpdates.map { .init(feature: $0.feature, errorMessage: nil) } }
+        return Decision(records: request.validateOnly ? [] : records, reply: reply)
     }
 
     /// Throws unless the level may be set; answers whether it is another one than now.
@@ -108,7 +100,7 @@ extension Controller {
 }
 
 extension UpdateFeaturesRequest: ClusterAlteration {
-    package func alter(_ input: inout DecisionInput) -> Decision<Response> {
-        input.controller.updateFeatures(self, version: input.context.version, supported: BrokerFeatures.supported)
+    package func alter(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        try input.controller.updateFeatures(self, version: input.context.version, supported: BrokerFeatures.supported)
     }
 }

@@ -20,6 +20,10 @@ package protocol ControllerCommand: WireRequest {
 
 extension ControllerCommand {
     package func sender(in image: MetadataImage) -> NodeID? { nil }
+
+    package func response(to outcome: Result<Response, KafkaError>, version: Int16) -> Response {
+        do { return try outcome.get() } catch { return response(to: error, version: version) }
+    }
 }
 
 extension ControllerCommand where Response: TopLevelErrorResponse {

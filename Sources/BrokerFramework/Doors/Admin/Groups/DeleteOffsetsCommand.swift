@@ -18,10 +18,7 @@ struct DeleteOffsetsCommand: ClientCommand {
 
     @Argument(help: "The group's name.", completion: .custom(Candidates.groups))
     var group: String
-    @Option(
-        name: [.short, .long],
-        help: ArgumentHelp("A topic, or some of its partitions; may be repeated.", valueName: "topic[:partition,…]"),
-        completion: .custom(Candidates.topics))
+    @Option(name: [.short, .long], help: TopicSelection.help("A topic, or some of its partitions; may be repeated."))
     var topic: [TopicSelection]
     @OptionGroup var connection: ConnectionOptions
 

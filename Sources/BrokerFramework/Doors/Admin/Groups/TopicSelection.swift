@@ -20,6 +20,11 @@ struct TopicSelection: ExpressibleByArgument, Hashable, Sendable {
         }
     }
 
+    static var defaultCompletionKind: CompletionKind { .custom(Candidates.topics) }
+
+    /// How commands tell of one.
+    static func help(_ text: String) -> ArgumentHelp { ArgumentHelp(text, valueName: "topic[:partition,…]") }
+
     /// The partitions that are meant; those that do not exist are an error.
     static func resolve(
         _ selections: [TopicSelection], _ admin: AdminClient

@@ -1,5 +1,6 @@
 internal import BrokerClient
 internal import BrokerModel
+internal import BrokerPluginAPI
 internal import BrokerPrimitives
 
 /// What the commands that move partitions do with a cluster.

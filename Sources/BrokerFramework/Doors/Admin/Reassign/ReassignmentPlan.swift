@@ -1,4 +1,5 @@
 internal import BrokerModel
+internal import BrokerPluginAPI
 
 /// Which brokers partitions' replicas should be on, and what it costs to bring them there. A pure value.
 struct ReassignmentPlan {
@@ -7,11 +8,6 @@ struct ReassignmentPlan {
         /// The preferred leader first.
         var replicas: [NodeID]
         var byteCount: Int64 = 0
-    }
-
-    struct Broker: Hashable {
-        var id: NodeID
-        var rack: String?
     }
 
     struct Change: Hashable {
@@ -38,7 +34,7 @@ struct ReassignmentPlan {
     ///   - balances: whether replicas move also from brokers that may keep them, to even out their load.
     /// - Throws: if there are fewer brokers than replicas.
     init(
-        _ partitions: [Partition], on brokers: [Broker], replicationFactor: Int? = nil, balances: Bool
+        _ partitions: [Partition], on brokers: [PlacementBroker], replicationFactor: Int? = nil, balances: Bool
     ) throws(CommandFailure) {
         racks = Dictionary(brokers.map { ($0.id, $0.rack ?? "broker \($0.id)") }) { first, _ in first }
         meanByteCount = partitions.reduce(0) { $0 + $1.byteCount } / Int64(max(partitions.count, 1))

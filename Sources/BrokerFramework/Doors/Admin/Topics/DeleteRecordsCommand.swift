@@ -19,9 +19,7 @@ struct DeleteRecordsCommand: ClientCommand {
               broker topics delete-records orders --before end       # all there is
             """)
 
-    @Argument(
-        help: ArgumentHelp("A topic, or some of its partitions.", valueName: "topic[:partition,…]"),
-        completion: .custom(Candidates.topics))
+    @Argument(help: TopicSelection.help("A topic, or some of its partitions."))
     var topic: TopicSelection
     @Option(
         parsing: .unconditional,

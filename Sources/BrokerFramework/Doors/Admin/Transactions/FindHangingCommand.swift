@@ -20,9 +20,7 @@ struct FindHangingCommand: ClientCommand {
 
     @Option(
         name: [.short, .long],
-        help: ArgumentHelp(
-            "Only in this topic, or some of its partitions; may be repeated.", valueName: "topic[:partition,…]"),
-        completion: .custom(Candidates.topics))
+        help: TopicSelection.help("Only in this topic, or some of its partitions; may be repeated."))
     var topic: [TopicSelection] = []
     @Option(help: "How long a transaction has written nothing, such as 5m or 1h.")
     var olderThan = TimeSpan(milliseconds: 15 * 60_000)

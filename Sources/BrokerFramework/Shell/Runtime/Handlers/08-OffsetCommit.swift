@@ -16,7 +16,7 @@ struct OffsetCommitHandler: APIHandler {
     func actions(for request: OffsetCommitRequest) -> [AuthorizableAction] {
         [.group(.read, request.groupID)]
             + request.topics.compactMap { topic in
-                topic.resolved(metadata.image).map { .topic(.read, $0.name) }
+                metadata.image.topics[topic.name, or: topic.topicID].map { .topic(.read, $0.name) }
                     ?? (topic.name.isEmpty ? nil : .topic(.read, topic.name))
             }
     }
@@ -29,7 +29,7 @@ struct OffsetCommitHandler: APIHandler {
         }
         let image = metadata.image
         let topics = request.topics.map { topic -> GroupShard.CommitTopic in
-            let known = topic.resolved(image)
+            let known = image.topics[topic.name, or: topic.topicID]
             var commit = GroupShard.CommitTopic(known?.name ?? topic.name, known, call.rights)
             if call.version >= 10, known == nil { commit.refusal = .unknownTopicId }
             return commit
@@ -52,13 +52,6 @@ struct OffsetCommitHandler: APIHandler {
         } refusal: {
             answer(request.response(with: $0.code))
         }
-    }
-}
-
-extension OffsetCommitRequest.OffsetCommitRequestTopic {
-    /// The topic, which is named by its id since version 10.
-    fileprivate func resolved(_ image: MetadataImage) -> TopicImage? {
-        topicID == .zero ? image.topics[name] : image.topics[topicID]
     }
 }
 

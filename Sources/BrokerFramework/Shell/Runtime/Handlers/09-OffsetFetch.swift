@@ -76,12 +76,14 @@ struct OffsetFetchHandler: APIHandler {
                 shard.refusalToFetch(group.groupID, memberID: group.memberID, epoch: group.memberEpoch)
             )
         }.map { answer($0, $1, call) }
-        var response = OffsetFetchResponse()
-        guard call.version < 8, let only = answers.first else {
-            response.groups = answers
-            return call.respond(response)
+        guard call.version < 8, var only = answers.first else { return call.respond(.init(groups: answers)) }
+        // Version 1 can only tell errors partition by partition.
+        if call.version < 2, case let code = only.errorCode, code != .none {
+            only.topics = (request.topics ?? []).map {
+                Topic(name: $0.name, partitions: $0.partitionIndexes.map { Partition($0, nil, code) })
+            }
         }
-        response.errorCode = only.errorCode
+        var response = OffsetFetchResponse(errorCode: only.errorCode)
         response.topics = only.topics.map { topic in
             .init(
                 name: topic.name,
@@ -90,16 +92,6 @@ struct OffsetFetchHandler: APIHandler {
                         partitionIndex: $0.partitionIndex, committedOffset: $0.committedOffset,
                         committedLeaderEpoch: $0.committedLeaderEpoch, metadata: $0.metadata, errorCode: $0.errorCode)
                 })
-        }
-        // Version 1 can only tell errors partition by partition.
-        if call.version < 2, only.errorCode != .none {
-            response.topics = (request.topics ?? []).map { topic in
-                .init(
-                    name: topic.name,
-                    partitions: topic.partitionIndexes.map {
-                        .init(partitionIndex: $0, committedOffset: -1, metadata: "", errorCode: only.errorCode)
-                    })
-            }
         }
         call.respond(response)
     }

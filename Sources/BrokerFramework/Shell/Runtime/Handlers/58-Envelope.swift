@@ -36,13 +36,8 @@ struct EnvelopeHandler: NodeRequestHandler, GuardedHandler {
             }
             context.byteCount = body.readableBytes + request.touchedByteCount(in: metadata.image)
             controller.decide(request, for: context, over: call.peer.id) { result in
-                let response: Inner.Response
-                switch result {
-                case .success(let answer): response = answer
-                case .failure(let error) where error.code == .notController:
-                    return call.refuse(.notController)
-                case .failure(let error): response = request.response(to: error, version: version)
-                }
+                if case .failure(let error) = result, error.code == .notController { return call.refuse(error.code) }
+                let response = request.response(to: result, version: version)
                 call.respond(response.telling(quota?.throttleMilliseconds ?? 0), to: header)
             }
         }

@@ -15,21 +15,18 @@ struct DescribeClusterHandler: APIHandler {
     }
 
     func handle(_ request: DescribeClusterRequest, _ call: Call<DescribeClusterRequest>) {
-        var response = DescribeClusterResponse()
-        guard request.endpointType == Self.brokers else {
-            let isControllers = request.endpointType == DescribeControllersHandler.controllers
-            response.errorCode = isControllers ? .mismatchedEndpointType : .unsupportedEndpointType
-            response.errorMessage =
-                isControllers
-                ? "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER"
-                : "Unsupported endpoint type \(request.endpointType)"
-            return call.respond(response)
+        if request.endpointType == DescribeControllersHandler.controllers {
+            let text =
+                "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER"
+            return call.respond(.init(KafkaError(.mismatchedEndpointType, text)))
         }
-        response.clusterID = cluster.clusterID
+        guard request.endpointType == Self.brokers else {
+            let text = "Unsupported endpoint type \(request.endpointType)"
+            return call.respond(.init(KafkaError(.unsupportedEndpointType, text)))
+        }
+        var response = DescribeClusterResponse(clusterID: cluster.clusterID)
         let image = metadata.image
-        let brokers =
-            request.includeFencedBrokers
-            ? image.brokers.values.sorted { $0.id < $1.id } : image.liveBrokers
+        let brokers = request.includeFencedBrokers ? image.brokers.values.sorted { $0.id < $1.id } : image.liveBrokers
         response.brokers = brokers.compactMap { broker in
             guard let address = endpoints.address(of: broker, for: call.peer) else { return nil }
             return DescribeClusterResponse.DescribeClusterBroker(

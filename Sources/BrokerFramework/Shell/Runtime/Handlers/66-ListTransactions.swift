@@ -4,32 +4,28 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Lists the transactional ids that this broker coordinates (KIP-664).
-struct ListTransactionsHandler: APIHandler {
+struct ListTransactionsHandler: GuardedHandler {
+    typealias Request = ListTransactionsRequest
     private typealias Listed = ListTransactionsResponse.TransactionState
 
     let coordinator: TransactionCoordinator
 
     static var waitsForShards: Bool { true }
 
-    func handle(_ request: ListTransactionsRequest, _ call: Call<ListTransactionsRequest>) {
+    func serve(_ request: Request, _ call: Call<Request>) throws(KafkaError) {
         var response = ListTransactionsResponse()
         let names = Transaction.State.allCases.map(\.name)
         response.unknownStateFilters = request.stateFilters.filter { !names.contains($0) }
-        do throws(KafkaError) {
-            let found = try list(request)
-            func toDescribe(_ transaction: Listed) -> AuthorizableAction {
-                .transaction(.describe, transaction.transactionalID)
-            }
-            let rights = call.rights { found.map(toDescribe) }
-            // In this order: what a pattern costs tells of the names that it is held against.
-            let visible = found.filter { rights.allows(toDescribe($0)) }
-                .sorted(byName: \.transactionalID)
-            response.transactionStates = try Self.matching(request.transactionalIDPattern ?? "", among: visible)
-        } catch { response.errorCode = error.code }
+        let found = try list(request)
+        let rights = call.rights { found.map { .transaction(.describe, $0.transactionalID) } }
+        // In this order: what a pattern costs tells of the names that it is held against.
+        let visible = found.filter { rights.allows(.transaction(.describe, $0.transactionalID)) }
+            .sorted(byName: \.transactionalID)
+        response.transactionStates = try Self.matching(request.transactionalIDPattern ?? "", among: visible)
         call.respond(response)
     }
 
-    private func list(_ request: ListTransactionsRequest) throws(KafkaError) -> [Listed] {
+    private func list(_ request: Request) throws(KafkaError) -> [Listed] {
         let (states, producers) = (Set(request.stateFilters), Set(request.producerIDFilters))
         return try coordinator.askAll { shard, now in
             shard.transactions.compactMap { id, transaction -> Listed? in

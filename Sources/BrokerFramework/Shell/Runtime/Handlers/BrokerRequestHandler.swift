@@ -30,11 +30,6 @@ struct BrokerRequestHandler<Request: ControllerCommand>: NodeRequestHandler {
         }
         var context = ControllerRequestContext.broker
         context.version = call.version
-        controller.decide(request, for: context) { result in
-            switch result {
-            case .success(let response): call.respond(response)
-            case .failure(let error): call.respond(request.response(to: error, version: call.version))
-            }
-        }
+        controller.decide(request, for: context) { call.respond(request.response(to: $0, version: call.version)) }
     }
 }

@@ -1,4 +1,5 @@
 public import BrokerModel
+public import BrokerPrimitives
 import HashTreeCollections
 
 /// What the cluster's metadata says of one topic.
@@ -32,6 +33,8 @@ public struct TopicsImage: Sendable {
 
     public subscript(id: TopicID) -> TopicImage? { byID[id] }
     public subscript(name: String) -> TopicImage? { ids[name].flatMap { byID[$0] } }
+    /// As requests name it: by its id, unless that is zero.
+    package subscript(name: String, or id: TopicID) -> TopicImage? { id == .zero ? self[name] : self[id] }
 
     /// Where the records of a topic wait for its partitioner; nil if it never placed them itself.
     package func intake(of topic: TopicID) -> TopicImage? { self[TopicName.intake(of: topic)] }
