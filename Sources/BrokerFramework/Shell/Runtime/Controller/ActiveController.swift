@@ -69,7 +69,7 @@ struct ActiveController {
         let isWanted = leaderlessDue == .min
         // So long replicas have to tell where their logs end.
         if exchange(&haveBrokersChanged, with: false) || isWanted { leaderlessDue = now.later(by: 15_000) }
-        if isWanted { return controller.electLeaderless() }
+        if isWanted, case let elections = controller.electLeaderless(), !elections.isEmpty { return elections }
         if now >= leaderlessDue {
             leaderlessDue = now.later(by: config.long("unclean.leader.election.interval.ms"))
             for broker in controller.awaitedBrokers.sorted() {
