@@ -15,8 +15,8 @@ final class HeldStorage: StorageBackend {
     }
 
     private struct State {
-        /// These calls on files whose path begins like this are held.
-        var prefix: String?
+        /// These calls on files whose path begins or ends like this are held.
+        var affix: String?
         var calls: Set<Call> = []
         var waiting: [DispatchSemaphore] = []
     }
@@ -24,9 +24,9 @@ final class HeldStorage: StorageBackend {
     private let memory = MemoryStorageBackend()
     private let state = Mutex(State())
 
-    /// From now on none of the calls for files under `prefix` comes back.
-    func hold(_ prefix: String, _ calls: Set<Call> = [.synchronize]) {
-        state.withLock { ($0.prefix, $0.calls) = (prefix, calls) }
+    /// From now on none of the calls for files whose path begins or ends with `affix` comes back.
+    func hold(_ affix: String, _ calls: Set<Call> = [.synchronize]) {
+        state.withLock { ($0.affix, $0.calls) = (affix, calls) }
     }
 
     /// How many calls are being held.
@@ -43,7 +43,8 @@ final class HeldStorage: StorageBackend {
 
     fileprivate func pass(_ call: Call, _ path: String) {
         let semaphore = state.withLock { state -> DispatchSemaphore? in
-            guard let prefix = state.prefix, path.hasPrefix(prefix), state.calls.contains(call) else { return nil }
+            guard let affix = state.affix, path.hasPrefix(affix) || path.hasSuffix(affix), state.calls.contains(call)
+            else { return nil }
             let semaphore = DispatchSemaphore(value: 0)
             state.waiting.append(semaphore)
             return semaphore

@@ -75,6 +75,23 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2))) func `the controller decides while a snapshot waits for the disk`() async throws {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start([
+            "metadata.log.max.record.bytes.between.snapshots": "10000"
+        ])
+        let client = try await TestClient(broker)
+        storage.hold(".checkpoint.part")
+        try await client.create("many", partitions: 200)
+        while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        try await client.create("meanwhile")
+        let snapshots = MetadataSnapshots(storage: storage, directory: MetadataLog.directory)
+        let before = try snapshots.list()
+        storage.release()
+        while try snapshots.list() == before, !Task.isCancelled { await Task.yield() }
+        await broker.stop()
+    }
+
     @Test(.timeLimit(.minutes(2))) func `offsets are flushed while all workers have clients' work`() async throws {
         let broker = try await TestBroker().start(["background.threads": "1", "log.flush.interval.messages": "1"])
         let (client, hold) = (try await TestClient(broker), DispatchSemaphore(value: 0))

@@ -19,7 +19,7 @@ struct MetadataSnapshotsTests {
     private func write(_ name: MetadataSnapshotName, _ records: [MetadataRecord]) throws {
         let bytes = try MetadataSnapshots.encode(
             epoch: name.epoch, records: records, control: [], metadataVersion: 30, lastContainedTimestamp: 77, now: 99)
-        try snapshots.write(bytes, as: "\(name)")
+        _ = try snapshots.prepare(bytes, in: "\(name)")
     }
 
     private func records(topics: Int) -> [MetadataRecord] {
@@ -82,6 +82,19 @@ struct MetadataSnapshotsTests {
         #expect(try snapshots.list() == [names[2], names[0]])
     }
 
+    @Test func `a snapshot of several pieces is whole, and one without room is not begun`() throws {
+        var bytes = ByteBuffer()
+        for number in 0..<9 as Range<UInt8> { bytes.writeRepeatingByte(number, count: (1 << 20) + 1) }
+        #expect(try snapshots.prepare(bytes, in: "x.part") == Int64(bytes.readableBytes))
+        #expect(
+            try storage.file("m-0/x.part").read(at: 0, count: 10 << 20).readableBytesView == bytes.readableBytesView)
+        let small = MemoryStorageBackend(capacity: 8 << 20)
+        let error = #expect(throws: StorageError.self) {
+            try MetadataSnapshots(storage: small, directory: "m-0").prepare(bytes, in: "x.part")
+        }
+        #expect(try error?.code == .noSpace && small.list("m-0").isEmpty)
+    }
+
     @Test func `a damaged snapshot is not loaded`() throws {
         let name = MetadataSnapshotName(endOffset: 9, epoch: 1)
         try write(name, records(topics: 10))
@@ -123,7 +136,7 @@ struct MetadataSnapshotsTests {
         #expect(throws: BrokerStartError.self) { _ = try open(had: 20) }
         let bytes = try MetadataSnapshots.encode(
             epoch: 2, records: [], control: [], metadataVersion: 30, lastContainedTimestamp: 0, now: 0)
-        try log.snapshots.write(bytes, as: "\(MetadataSnapshotName(endOffset: 20, epoch: 2))")
+        _ = try log.snapshots.prepare(bytes, in: "\(MetadataSnapshotName(endOffset: 20, epoch: 2))")
         _ = try open(had: 20)
     }
 

@@ -54,7 +54,7 @@ final class QuorumController {
     ///   - bootstrapRecords: what the metadata of a new cluster begins with.
     ///   - channel: the way to the active controller where that is another node; nil if there is no other.
     ///   - watch: notices when the processes of brokers end; nil to go by their silence alone.
-    ///   - workers: where snapshots are encoded, and large requests decided.
+    ///   - workers: where snapshots are written, and large requests decided.
     init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
@@ -267,15 +267,15 @@ final class QuorumController {
     private func writeSnapshotIfDue() {
         guard !metadata.isInTransaction, let draft = quorum.beginSnapshotIfDue(of: metadata.image) else { return }
         workers.run { [bound] in
-            let encoded = Result(catching: draft.encode)
-            bound.execute { $0.finishSnapshot(draft.id, encoded) }
+            let size = Result(catching: draft.write)
+            bound.execute { $0.finishSnapshot(draft.id, size) }
         }
     }
 
     /// Without a snapshot nothing is lost, the log has it all; the next change tries again.
-    private func finishSnapshot(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) {
+    private func finishSnapshot(_ id: OffsetAndEpoch, _ size: Result<Int64, any Error>) {
         tell {
-            do { try $0.finishSnapshot(id, encoded) } catch {
+            do { try $0.finishSnapshot(id, size) } catch {
                 logger.error("a snapshot of the metadata could not be written", metadata: ["error": "\(error)"])
             }
         }

@@ -29,11 +29,11 @@ package struct MetadataBootstrap {
                 epoch: 0, records: records, control: voters?.controlRecords() ?? [], metadataVersion: version,
                 lastContainedTimestamp: 0, now: now)
         }
-        try MetadataSnapshots(storage: storage, directory: "")
-            .write(encode(Controller.bootstrapRecords(metadataVersion: version) + own, nil), as: fileName)
+        let records = Controller.bootstrapRecords(metadataVersion: version) + own
+        try storage.replaceWhole(fileName, with: encode(records, nil), by: ".part")
         guard let voters else { return }
-        try MetadataSnapshots(storage: storage, directory: MetadataLog.directory)
-            .write(encode([], VoterSet(voters)), as: "\(quorumSnapshot)")
+        let path = "\(MetadataLog.directory)/\(quorumSnapshot)"
+        try storage.replaceWhole(path, with: encode([], VoterSet(voters)), by: ".part")
     }
 
     /// The records of `bootstrap.checkpoint`; those of today if there is no such file.

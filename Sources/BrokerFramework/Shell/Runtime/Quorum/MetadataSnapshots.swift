@@ -99,10 +99,28 @@ package struct MetadataSnapshots: Sendable {
         return bytes
     }
 
-    /// Writes a snapshot and makes it durable before it gets its name.
-    package func write(_ bytes: ByteBuffer, as name: String) throws(StorageError) {
-        try storage.replaceWhole(path(name), with: bytes, by: ".part")
+    /// Writes a snapshot durably, on any thread, for `complete` to give it its name; answers its size in bytes.
+    func prepare(_ bytes: ByteBuffer, in part: String) throws(StorageError) -> Int64 {
+        let file = storage.file(path(part))
+        defer { file.close() }
+        // In pieces: the log's flushes wait for all that the disk has been given, and its records need the room more.
+        var rest = bytes
+        while rest.readableBytes > 0, let piece = rest.readSlice(length: min(rest.readableBytes, 4 << 20)) {
+            let isTooLarge = (try? storage.space())?.usable ?? .max < piece.readableBytes + rest.readableBytes
+            if isTooLarge { throw StorageError(.noSpace, "No space left on device for \(path(part))") }
+            try file.write(piece, at: Int64(bytes.readableBytes - rest.readableBytes - piece.readableBytes))
+            try file.synchronize()
+        }
+        return Int64(bytes.readableBytes)
     }
+
+    /// Gives a file that is whole and durable its name.
+    func complete(_ part: String, as name: MetadataSnapshotName) throws(StorageError) {
+        try storage.rename(path(part), to: path("\(name)"))
+        try storage.synchronizeDirectory(directory)
+    }
+
+    func discard(_ part: String) throws(StorageError) { try storage.remove(path(part)) }
 
     // MARK: From another replica, part by part
 
@@ -112,8 +130,6 @@ package struct MetadataSnapshots: Sendable {
         defer { file.close() }
         return try file.read(at: position, count: count)
     }
-
-    func removeDownload() throws(StorageError) { try storage.remove(path(DiskReserve.download)) }
 
     func download(_ bytes: ByteBuffer, at position: Int64) throws(StorageError) {
         let file = storage.file(path(DiskReserve.download))
@@ -125,21 +141,18 @@ package struct MetadataSnapshots: Sendable {
     func install(_ name: MetadataSnapshotName) throws(StorageError) -> Bool {
         let part = DiskReserve.download
         guard (try? read(part)) != nil else {
-            try removeDownload()
+            try discard(part)
             return false
         }
         let file = storage.file(path(part))
         defer { file.close() }
         try file.synchronize()
-        try storage.rename(path(part), to: path("\(name)"))
-        try storage.synchronizeDirectory(directory)
+        try complete(part, as: name)
         return true
     }
 
     /// Removes a snapshot that is no longer needed.
-    package func remove(_ name: MetadataSnapshotName) throws(StorageError) {
-        try storage.remove(path("\(name)"))
-    }
+    package func remove(_ name: MetadataSnapshotName) throws(StorageError) { try discard("\(name)") }
 
     private func path(_ name: String) -> String { directory.isEmpty ? name : directory + "/" + name }
 }

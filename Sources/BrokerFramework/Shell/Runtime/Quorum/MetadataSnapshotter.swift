@@ -3,7 +3,6 @@ import BrokerConsensus
 internal import BrokerController
 import BrokerMetadata
 import BrokerWorld
-import NIOCore
 
 /// Decides when the metadata is written as a snapshot, and when what lies before one is dropped.
 package struct MetadataSnapshotter {
@@ -20,8 +19,8 @@ package struct MetadataSnapshotter {
     /// A snapshot that is begun.
     struct Draft: Sendable {
         let id: OffsetAndEpoch
-        /// Makes its bytes, on any thread: that takes seconds where the metadata are many.
-        let encode: @Sendable () throws -> ByteBuffer
+        /// Writes it, on any thread, and answers its size in bytes: that takes seconds where the metadata are many.
+        let write: @Sendable () throws -> Int64
     }
 
     private let policy: Policy
@@ -57,24 +56,28 @@ package struct MetadataSnapshotter {
         guard !isUnderWay, isDue || isOutgrown || isOld && byteCountSince > 0 else { return nil }
         (byteCountSince, lastTime, isDue, isUnderWay) = (0, now, false, true)
         let (wall, voters) = (world.wallTime(), history.voters(below: image.offset + 1))
-        return Draft(id: OffsetAndEpoch(offset: image.offset + 1, epoch: image.epoch)) {
-            try MetadataSnapshots.encode(
+        let id = OffsetAndEpoch(offset: image.offset + 1, epoch: image.epoch)
+        return Draft(id: id) { [snapshots = log.snapshots] in
+            let bytes = try MetadataSnapshots.encode(
                 epoch: image.epoch, records: image.records,
                 control: kraftVersion > 0 ? try voters.controlRecords(kraftVersion: kraftVersion) : [],
                 metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
                 lastContainedTimestamp: wall, now: wall)
+            return try snapshots.prepare(bytes, in: Self.part(id))
         }
     }
 
-    /// Writes the snapshot that was begun; answers nil if a newer one has come from the leader meanwhile. Where that fails,
+    private static func part(_ id: OffsetAndEpoch) -> String { "\(MetadataSnapshotName(id)).part" }
+
+    /// Names the snapshot that was written; answers nil if a newer one has come from the leader meanwhile. Where that fails,
     /// another is due.
-    mutating func finish(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) throws -> Snapshot? {
+    mutating func finish(_ id: OffsetAndEpoch, _ size: Result<Int64, any Error>) throws -> Snapshot? {
         isUnderWay = false
+        defer { try? log.snapshots.discard(Self.part(id)) }
         guard id.offset >= log.log.logStartOffset else { return nil }
         do {
-            let bytes = try encoded.get()
-            try log.snapshots.write(bytes, as: "\(MetadataSnapshotName(id))")
-            lastByteCount = Int64(bytes.readableBytes)
+            lastByteCount = try size.get()
+            try log.snapshots.complete(Self.part(id), as: MetadataSnapshotName(id))
             return Snapshot(id: id, sizeInBytes: lastByteCount)
         } catch {
             makeDue()

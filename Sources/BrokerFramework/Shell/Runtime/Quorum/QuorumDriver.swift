@@ -231,16 +231,16 @@ package final class QuorumDriver {
         }
     }
 
-    /// Begins a snapshot of `image` if enough has changed or enough time has passed. Its bytes go to `finishSnapshot`.
+    /// Begins a snapshot of `image` if enough has changed or enough time has passed. Its size goes to `finishSnapshot`.
     func beginSnapshotIfDue(of image: MetadataImage) -> MetadataSnapshotter.Draft? {
         snapshotter.beginIfDue(image, replica.voterHistory, kraftVersion: kraftVersion, world: world)
     }
 
-    /// Writes a snapshot, and drops what it makes needless.
+    /// Takes a snapshot that was written, and drops what it makes needless.
     ///
     /// - Throws: if that cannot be done. One may go on.
-    func finishSnapshot(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) throws {
-        guard let written = try snapshotter.finish(id, encoded) else { return }
+    func finishSnapshot(_ id: OffsetAndEpoch, _ size: Result<Int64, any Error>) throws {
+        guard let written = try snapshotter.finish(id, size) else { return }
         try step(.snapshotCreated(written))
         // A follower may be copying that one, and needs the records behind it.
         guard let former = replica.log.snapshots.last(where: { $0.id.offset < id.offset })?.id else { return }
@@ -343,7 +343,7 @@ package final class QuorumDriver {
             }
             let bytes = try metadataLog.bytes(for: reply)
             askers.removeValue(forKey: token)?(QuorumReply(reply, bytes))
-        case .beginSnapshotDownload, .abandonSnapshotDownload: try metadataLog.snapshots.removeDownload()
+        case .beginSnapshotDownload, .abandonSnapshotDownload: try metadataLog.snapshots.discard(DiskReserve.download)
         case .writeSnapshotPart(_, _, let position): try metadataLog.snapshots.download(arrived, at: position)
         case .installSnapshot(let id):
             let isSound = try metadataLog.snapshots.install(MetadataSnapshotName(id))
