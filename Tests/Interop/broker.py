@@ -102,6 +102,10 @@ UNPRIVILEGED = ("setpriv", "--bounding-set=-all", "--inh-caps=-all") if os.geteu
 running = set()
 
 
+# Unless a test says when retention runs, it does not: records with a fixed timestamp would be gone now and then.
+NO_RETENTION = {"log.initial.task.delay.ms": 86_400_000, "log.retention.check.interval.ms": 86_400_000}
+
+
 class Broker(External):
     external = False
     # What the command line begins with.
@@ -132,7 +136,7 @@ class Broker(External):
     def launch(self):
         running.add(self)
         command = [*self.prefix, *UNPRIVILEGED, self.executable, "start", *self.arguments()]
-        for key, value in self.overrides.items():
+        for key, value in (self.overrides if NO_RETENTION.keys() & self.overrides else NO_RETENTION | self.overrides).items():
             command += ["--override", f"{key}={value}"]
         self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                         stderr=open(self.errors.name, "ab"))
