@@ -137,10 +137,13 @@ struct FileFormatTests {
             #expect(LogFileName.parse(name) == nil, "\(name)")
         }
         #expect(LogFileName.parse(LogFileName.segment(.max - 1, .log)) == nil)
-        let snapshot = MetadataSnapshotName(endOffset: 7, epoch: 3)
-        #expect(snapshot.description == "00000000000000000007-0000000003.checkpoint")
-        #expect(MetadataSnapshotName.parse(snapshot.description + ".part")?.stage == .part)
-        #expect(MetadataSnapshotName.parse(snapshot.description)?.id == snapshot)
+        let snapshot = LogFileName.snapshot(endOffset: 7, epoch: 3)
+        #expect(snapshot == "00000000000000000007-0000000003.checkpoint")
+        #expect(LogFileName.parseSnapshot(snapshot).map { $0 == (7, 3, true) } == true)
+        #expect(LogFileName.parseSnapshot(snapshot + ".part")?.isComplete == false)
+        for other in ["7-3.checkpoint", snapshot + ".old", "00000000000000000007.0000000003.checkpoint", "-."] {
+            #expect(LogFileName.parseSnapshot(other) == nil)
+        }
 
         #expect(PartitionDirectoryName("a-b-12") == PartitionDirectoryName(TopicPartition(topic: "a-b", partition: 12)))
         #expect(PartitionDirectoryName("lost+found") == nil)

@@ -187,6 +187,19 @@ struct HalfDoneTests {
         #expect(error?.code == .failed)
     }
 
+    @Test func `a large file is flushed piece by piece, and is whole after a power cut`() throws {
+        let (small, large) = (CrashStorage(), CrashStorage())
+        var bytes = ByteBuffer(string: "read already")
+        bytes.moveReaderIndex(to: bytes.writerIndex)
+        for number in 0..<9 as Range<UInt8> { bytes.writeRepeatingByte(number, count: 1 << 20) }
+        try small.replaceWhole("file", with: ByteBuffer(string: "x"))
+        try large.replaceWhole("file", with: bytes)
+        // Two more pieces, each with a write and a flush.
+        #expect(large.callCount == small.callCount + 4)
+        let isWhole = try large.crash(seed: 1).readWhole("file") == bytes
+        #expect(isWhole)
+    }
+
     @Test func `a cut takes the snapshots with it that a flush wrote before it failed`() throws {
         for call in 1...25 {
             let storage = CrashStorage()

@@ -3,7 +3,6 @@ import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
-import BrokerRuntime
 import BrokerTestKit
 import BrokerWire
 import BrokerWorld
@@ -13,6 +12,8 @@ import MemoryStorage
 import NIOCore
 import Synchronization
 import Testing
+
+@testable import BrokerRuntime
 
 /// Logs that are opened, deleted and closed by several threads at once.
 @Suite(.timeLimit(.minutes(2)))
@@ -166,6 +167,23 @@ struct DirectoryLogsTests {
         try killed.file("t-0/records").write(ByteBuffer(string: "cached"), at: 0)
         #expect(try LogDirectory.open(killed).facts(for: name(0)).recoveryPoint == 1)
         for seed: UInt64 in 0..<20 { #expect(try killed.crash(seed: seed).file("t-0/records").size() == 6) }
+    }
+
+    @Test func `logs without records have no lines in the checkpoints, which do not pass for lost`() throws {
+        let logs = try open()
+        func noted(_ file: String) throws -> [TopicPartition: Offset]? {
+            try storage.readWhole("\(file)-offset-checkpoint").flatMap(CheckpointText.decodeOffsets)
+        }
+        for partition in 0..<3 as Range<PartitionIndex> { _ = try log(logs, partition) }
+        try logs.checkpoint()
+        #expect(try noted("recovery-point") == [name(0): 0])
+        var batch = producerBatch(2).build()
+        _ = try log(logs, 2).append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        try log(logs, 2).highWatermark = 2
+        try logs.checkpointHighWatermarks()
+        // Without its line the start would take the high watermark for flushed.
+        #expect(try noted("recovery-point") == [name(2): 0])
+        #expect(try noted("replication") == [name(2): 2])
     }
 
     @Test func `what the metadata quorum has not committed is not missed by the next start`() throws {

@@ -16,10 +16,10 @@ struct MetadataSnapshotsTests {
     private let storage = MemoryStorageBackend()
     private var snapshots: MetadataSnapshots { MetadataSnapshots(storage: storage, directory: "m-0") }
 
-    private func write(_ name: MetadataSnapshotName, _ records: [MetadataRecord]) throws {
+    private func write(_ name: OffsetAndEpoch, _ records: [MetadataRecord]) throws {
         let bytes = try MetadataSnapshots.encode(
             epoch: name.epoch, records: records, control: [], metadataVersion: 30, lastContainedTimestamp: 77, now: 99)
-        _ = try snapshots.prepare(bytes, in: "\(name)")
+        _ = try snapshots.prepare(bytes, in: name.fileName)
     }
 
     private func records(topics: Int) -> [MetadataRecord] {
@@ -36,7 +36,7 @@ struct MetadataSnapshotsTests {
 
     @Test(arguments: [0, 1, 3000])
     func `what is written is what is loaded`(topics: Int) throws {
-        let name = MetadataSnapshotName(endOffset: 500, epoch: 3)
+        let name = OffsetAndEpoch(offset: 500, epoch: 3)
         var image = MetadataImage()
         var delta = MetadataDelta()
         for record in records(topics: topics) { try image.apply(record, to: &delta) }
@@ -48,9 +48,9 @@ struct MetadataSnapshotsTests {
     }
 
     @Test func `a snapshot has a header, batches of bounded size without gaps, and a footer`() throws {
-        let name = MetadataSnapshotName(endOffset: 1, epoch: 2)
+        let name = OffsetAndEpoch(offset: 1, epoch: 2)
         try write(name, records(topics: 3000))
-        let batches = try snapshots.read("\(name)")
+        let batches = try snapshots.read(name.fileName)
         #expect(batches.count > 4)
         var next: Offset = 0
         for batch in batches {
@@ -72,7 +72,7 @@ struct MetadataSnapshotsTests {
     }
 
     @Test func `only complete snapshots are listed, oldest first`() throws {
-        let names = [(30, 2), (4, 1), (30, 1)].map { MetadataSnapshotName(endOffset: $0.0, epoch: $0.1) }
+        let names = [(30, 2), (4, 1), (30, 1)].map { OffsetAndEpoch(offset: $0.0, epoch: $0.1) }
         for name in names { try write(name, []) }
         for other in ["00000000000000000099-0000000001.checkpoint.part", "x.checkpoint", "00000000000000000000.log"] {
             try storage.file("m-0/" + other).write(ByteBuffer(string: "x"), at: 0)
@@ -96,9 +96,9 @@ struct MetadataSnapshotsTests {
     }
 
     @Test func `a damaged snapshot is not loaded`() throws {
-        let name = MetadataSnapshotName(endOffset: 9, epoch: 1)
+        let name = OffsetAndEpoch(offset: 9, epoch: 1)
         try write(name, records(topics: 10))
-        let file = storage.file("m-0/\(name)")
+        let file = storage.file("m-0/\(name.fileName)")
         let size = try file.size()
         for position in stride(from: Int64(20), to: size, by: 37) where position % 61 != 0 {
             let byte = try file.read(at: position, count: 1)
@@ -136,7 +136,7 @@ struct MetadataSnapshotsTests {
         #expect(throws: BrokerStartError.self) { _ = try open(had: 20) }
         let bytes = try MetadataSnapshots.encode(
             epoch: 2, records: [], control: [], metadataVersion: 30, lastContainedTimestamp: 0, now: 0)
-        _ = try log.snapshots.prepare(bytes, in: "\(MetadataSnapshotName(endOffset: 20, epoch: 2))")
+        _ = try log.snapshots.prepare(bytes, in: OffsetAndEpoch(offset: 20, epoch: 2).fileName)
         _ = try open(had: 20)
     }
 
@@ -149,6 +149,6 @@ struct MetadataSnapshotsTests {
         try MetadataBootstrap.write(voters: [voter], storage: storage, now: 5)
         #expect(try MetadataBootstrap.records(storage: storage) == today)
         let quorum = MetadataSnapshots(storage: storage, directory: MetadataLog.directory)
-        #expect(try quorum.list() == [MetadataSnapshotName(endOffset: 0, epoch: 0)])
+        #expect(try quorum.list() == [OffsetAndEpoch(offset: 0, epoch: 0)])
     }
 }

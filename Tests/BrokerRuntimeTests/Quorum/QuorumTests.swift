@@ -86,7 +86,7 @@ struct QuorumTests {
         }
         let (log, snapshots) = try (#require(kept).log, #require(kept).snapshots.list())
         #expect(snapshots.count == 2)
-        #expect(log.logStartOffset == snapshots.first?.endOffset)
+        #expect(log.logStartOffset == snapshots.first?.offset)
     }
 
     @Test(arguments: [(nil, 4), (3, 2)] as [(NodeID?, Offset)])

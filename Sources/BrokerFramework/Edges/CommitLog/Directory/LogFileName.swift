@@ -52,6 +52,22 @@ package enum LogFileName {
         }
     }
 
+    /// A snapshot of the metadata log: `00000000000000000042-0000000003.checkpoint`.
+    package static func snapshot(endOffset: Offset, epoch: LeaderEpoch) -> String {
+        decimal(endOffset, digits: 20) + "-" + decimal(epoch, digits: 10) + ".checkpoint"
+    }
+
+    /// Reads the name of a snapshot of the metadata log, be it one that is being written or deleted; nil for another name.
+    package static func parseSnapshot(_ name: String) -> (endOffset: Offset, epoch: LeaderEpoch, isComplete: Bool)? {
+        let parts = name.split(maxSplits: 2, omittingEmptySubsequences: false) { $0 == "-" || $0 == "." }
+        guard parts.count == 3, let offset = number(parts[0].utf8),
+            let epoch = number(parts[1].utf8).flatMap({ LeaderEpoch(exactly: $0) })
+        else { return nil }
+        let complete = snapshot(endOffset: offset, epoch: epoch)
+        return [complete, complete + ".part", complete + ".deleted"].contains(name)
+            ? (offset, epoch, name == complete) : nil
+    }
+
     /// A number that is not negative, with zeros in front.
     static func decimal(_ value: some BinaryInteger, digits: Int) -> String {
         var rest = UInt64(clamping: value)
@@ -64,10 +80,6 @@ package enum LogFileName {
         }
     }
 
-    static func number(_ text: Substring, digits: Int) -> Int64? {
-        text.utf8.count == digits ? number(text.utf8) : nil
-    }
-
     private static func number(_ digits: some Sequence<UInt8>) -> Int64? {
         var value: Int64 = 0
         for digit in digits.lazy.map({ Int64($0 &- UInt8(ascii: "0")) }) {
@@ -75,43 +87,6 @@ package enum LogFileName {
             value = 10 * value + digit
         }
         return value
-    }
-}
-
-/// The id and the name of a snapshot of the metadata log: `<end offset, 20 digits>-<epoch, 10 digits>.checkpoint`.
-package struct MetadataSnapshotName: Hashable, Sendable, Comparable, CustomStringConvertible {
-    package var endOffset: Offset
-    package var epoch: LeaderEpoch
-
-    package init(endOffset: Offset, epoch: LeaderEpoch) {
-        self.endOffset = endOffset
-        self.epoch = epoch
-    }
-
-    /// How the file's name ends.
-    package enum Stage: String, Sendable {
-        case complete = "checkpoint"
-        case part = "checkpoint.part"
-        case deleted = "checkpoint.deleted"
-    }
-
-    /// Reads a file's name; nil for another name.
-    package static func parse(_ name: String) -> (id: MetadataSnapshotName, stage: Stage)? {
-        let parts = name.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
-        guard parts.count == 2, let stage = Stage(rawValue: String(parts[1])) else { return nil }
-        let numbers = parts[0].split(separator: "-", omittingEmptySubsequences: false)
-        guard numbers.count == 2, let offset = LogFileName.number(numbers[0], digits: 20),
-            let epoch = LogFileName.number(numbers[1], digits: 10).flatMap({ Int32(exactly: $0) })
-        else { return nil }
-        return (MetadataSnapshotName(endOffset: offset, epoch: epoch), stage)
-    }
-
-    package var description: String {
-        LogFileName.decimal(endOffset, digits: 20) + "-" + LogFileName.decimal(epoch, digits: 10) + ".checkpoint"
-    }
-
-    package static func < (left: MetadataSnapshotName, right: MetadataSnapshotName) -> Bool {
-        (left.endOffset, left.epoch) < (right.endOffset, right.epoch)
     }
 }
 

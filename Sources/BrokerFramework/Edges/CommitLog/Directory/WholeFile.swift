@@ -34,8 +34,7 @@ extension StorageBackend {
         let file = file(temporary)
         defer { file.close() }
         do {
-            try file.overwrite(with: bytes)
-            if durably != .nothing { try file.synchronize() }
+            try file.overwrite(with: bytes, durably: durably != .nothing)
             try rename(temporary, to: path)
         } catch {
             // Half a file would only take up room.
@@ -62,12 +61,17 @@ extension StorageBackend {
 }
 
 extension StorageFile {
-    /// Writes a file anew.
-    func overwrite(with bytes: ByteBuffer) throws(StorageError) {
+    /// Writes a file anew. A large one is made durable in pieces: others' flushes wait for all that the disk has been given.
+    package func overwrite(with bytes: ByteBuffer, durably: Bool = false) throws(StorageError) {
         // To cut a file that is new makes some file systems write it at once.
         let isNew = try size() == 0
         if !isNew || bytes.readableBytes == 0 { try truncate(to: 0) }
-        try write(bytes, at: 0)
+        var rest = bytes
+        repeat {
+            let position = Int64(bytes.readableBytes - rest.readableBytes)
+            try write(rest.readSlice(length: min(rest.readableBytes, 4 << 20)) ?? rest, at: position)
+            if durably { try synchronize() }
+        } while rest.readableBytes > 0
     }
 
     /// Makes what was written durable. A failure is final, as with `secureDirectory`.

@@ -29,7 +29,7 @@ package struct LogInspector {
         let name = String(path[(path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex)...])
         if let file = LogFileName.parse(name) {
             try inspect(file.kind, file.baseOffset, path, tell)
-        } else if MetadataSnapshotName.parse(name) != nil || name == "bootstrap.checkpoint" {
+        } else if LogFileName.parseSnapshot(name) != nil || name == "bootstrap.checkpoint" {
             try inspectBatches(path, from: 0, tell)
         } else {
             inspectWhole(name, try content(of: path), tell)

@@ -54,7 +54,7 @@ struct BrokerQuorum: Sendable {
                 storage: opened.directory.storage, reserve: basis.directory.reserve, configuration: configuration,
                 facts: opened.facts(for: MetadataLog.partition),
                 hasOthers: !config.isController || configured.voters.count > 1, now: world.wallTime())
-            let isEmpty = try log.log.logEndOffset == 0 && log.snapshots.list().allSatisfy { $0.endOffset == 0 }
+            let isEmpty = try log.log.logEndOffset == 0 && log.snapshots.list().allSatisfy { $0.offset == 0 }
             // A node that never votes gets another copy.
             if isEmpty, config.isController, let partition {
                 throw BrokerStartError(

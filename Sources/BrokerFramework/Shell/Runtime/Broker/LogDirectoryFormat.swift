@@ -154,6 +154,6 @@ extension LogDirectoryFormat {
             return !entry.isDirectory && entry.name.hasPrefix(".") || own.contains(entry.name)
                 || entry.name.hasPrefix(MetadataBootstrap.fileName)
         }
-        return try storage.list(entry.name).allSatisfy { MetadataSnapshotName.parse($0.name)?.id.endOffset == 0 }
+        return try storage.list(entry.name).allSatisfy { LogFileName.parseSnapshot($0.name)?.endOffset == 0 }
     }
 }

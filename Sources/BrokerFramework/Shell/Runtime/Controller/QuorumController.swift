@@ -246,7 +246,7 @@ final class QuorumController {
             case .damaged(let name):
                 logger.error(
                     "a snapshot of the metadata is damaged; the leader writes another",
-                    metadata: ["snapshot": "\(name)"])
+                    metadata: ["snapshot": "\(name.fileName)"])
                 if active != nil { writeSnapshotIfDue() }
             case .leading: try lead()
             case .following: resign(KafkaError(.notController, "Another controller was elected; try again."))

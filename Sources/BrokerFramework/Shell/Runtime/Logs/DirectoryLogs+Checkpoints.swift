@@ -17,7 +17,7 @@ extension DirectoryLogs {
         try checkpointing.withLock { _ throws(StorageError) in try writeCheckpoints() }
     }
 
-    /// Notes where logs start, alone: only those that have lost records have a line, which in the other files all have. May block.
+    /// Notes where logs start, alone: only those that have lost records have a line. May block.
     ///
     /// - Parameter time: in monotonic nanoseconds; a file that was begun later will do, so that those who wait share one.
     func checkpointLogStarts(after time: Int64 = .max) throws(StorageError) {
@@ -86,13 +86,15 @@ extension DirectoryLogs {
         // What is not committed may be cut by the next leader, and is not missed by the next start then.
         recovery[MetadataLog.partition] =
             metadataLog.map { min($0.recoveryPoint, $0.highWatermark) } ?? opened.recoveryPoints[MetadataLog.partition]
-        for (partition, entry) in entries where entry.leaves == nil {
+        for (partition, entry) in entries where entry.isNoted {
             recovery[partition] = entry.recoveryPoint
             ends[partition] = entry.committed
             for (policy, offset) in entry.cleaned where offset > 0 {
                 cleaned[policy, default: [:]][partition] = offset
             }
         }
+        // A start takes a file without a line for one that was lost.
+        if recovery.isEmpty, let any = entries.filter({ $0.value.leaves == nil }).keys.min() { recovery[any] = 0 }
         try directory.write(.recoveryPoint, recovery)
         try checkpointLogStarts()
         try directory.write(.highWatermark, ends)

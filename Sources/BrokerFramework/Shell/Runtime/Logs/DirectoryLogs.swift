@@ -34,8 +34,11 @@ package final class DirectoryLogs: Sendable {
             log.map { $0.isClosed && $0.gap == nil } ?? (facts.wasClean && !isOutdated) || leaves != nil
         }
 
+        /// Whether it has a line in the checkpoints. Anybody can open partitions by the hundred thousand without writing to them.
+        var isNoted: Bool { leaves == nil && log?.logEndOffset != 0 }
+
         /// The high watermark for the checkpoint.
-        var committed: Offset? { leaves == nil ? log?.highWatermark ?? highWatermark : nil }
+        var committed: Offset? { isNoted ? log?.highWatermark ?? highWatermark : nil }
 
         /// For the checkpoint. It does not move on while there is a gap, which the next start must find again.
         var recoveryPoint: Offset {

@@ -1,4 +1,5 @@
 internal import BrokerCommitLog
+internal import BrokerConsensus
 package import BrokerMetadata
 internal import BrokerModel
 
@@ -34,7 +35,7 @@ package final class MetadataPublisher {
     }
 
     /// Goes over to what a snapshot says.
-    func load(_ snapshot: MetadataSnapshotName) throws {
+    func load(_ snapshot: OffsetAndEpoch) throws {
         let before = image
         loader = MetadataLoader(schemas: loader.schemas)
         try log.snapshots.load(snapshot, into: &loader)

@@ -12,7 +12,7 @@ internal import NIOCore
 /// offset 0 has the quorum's version and its one voter (KIP-853).
 package struct MetadataBootstrap {
     package static let fileName = "bootstrap.checkpoint"
-    private static let quorumSnapshot = MetadataSnapshotName(endOffset: 0, epoch: 0)
+    private static let quorumSnapshot = OffsetAndEpoch(offset: 0, epoch: 0).fileName
 
     /// Writes both files. May block.
     ///

@@ -1,4 +1,5 @@
 internal import BrokerCommitLog
+internal import BrokerConsensus
 internal import BrokerMetadata
 internal import BrokerWire
 
@@ -9,7 +10,7 @@ extension MetadataLog {
     /// - Parameter bootstrap: what a new cluster begins with.
     func users(startingWith bootstrap: [MetadataRecord]) throws -> MetadataImage {
         let all = MetadataPublisher(log: self, subscribers: [])
-        if let newest = try snapshots.list().last, newest.endOffset > 0 { try all.load(newest) }
+        if let newest = try snapshots.list().last, newest.offset > 0 { try all.load(newest) }
         try all.advance(to: log.logEndOffset)
         guard all.image.features["metadata.version"] == nil else { return MetadataImage(usersOf: all.image) }
         var (image, delta) = (MetadataImage(), MetadataDelta())

@@ -63,7 +63,7 @@ package final class MetadataLog {
 
     /// A cluster must not come up with less metadata than it had: topics that are missing would be put aside.
     private func checkWholeness(recoveryPoint: Offset) throws {
-        let newest = try snapshots.list().last?.endOffset ?? 0
+        let newest = try snapshots.list().last?.offset ?? 0
         // A crash may have come while the log gave way to a snapshot.
         guard max(log.logEndOffset, newest) >= recoveryPoint else {
             throw BrokerStartError(
@@ -173,8 +173,7 @@ package final class MetadataLog {
             guard case .range(let start, let end, let maxBytes) = fetch.content else { return ByteBuffer() }
             return try log.read(from: start, maxBytes: Int(maxBytes), upperBound: end).read()
         case .fetchSnapshot(let part) where part.byteCount > 0:
-            return try snapshots.read(
-                MetadataSnapshotName(part.snapshotID), at: part.position, count: Int(part.byteCount))
+            return try snapshots.read(part.snapshotID, at: part.position, count: Int(part.byteCount))
         case .fetchSnapshot, .vote, .beginQuorumEpoch, .endQuorumEpoch: return ByteBuffer()
         }
     }
@@ -206,16 +205,14 @@ package final class MetadataLog {
         LogShape(
             startOffset: log.logStartOffset, endOffset: log.logEndOffset,
             epochs: log.leaderEpochs.entries.map { EpochStart(epoch: $0.epoch, startOffset: $0.startOffset) },
-            snapshots: try snapshots.sizes().map { name, size in
-                Snapshot(id: OffsetAndEpoch(offset: name.endOffset, epoch: name.epoch), sizeInBytes: size)
-            })
+            snapshots: try snapshots.sizes())
     }
 
     /// The quorum's members, by the newest snapshot and the control records after it.
     package func membership(below end: Offset = .max) throws -> QuorumMembership {
         var membership = QuorumMembership()
         if let newest = try snapshots.list().last {
-            for batch in try snapshots.read("\(newest)") { try membership.apply(batch, at: newest.endOffset - 1) }
+            for batch in try snapshots.read(newest.fileName) { try membership.apply(batch, at: newest.offset - 1) }
         }
         try forEachBatch(from: log.logStartOffset, to: min(end, log.logEndOffset)) { try membership.apply($0) }
         return membership

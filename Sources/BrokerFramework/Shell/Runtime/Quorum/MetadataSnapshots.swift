@@ -1,5 +1,5 @@
-package import BrokerCommitLog
-import BrokerConsensus
+import BrokerCommitLog
+package import BrokerConsensus
 import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
@@ -12,16 +12,14 @@ package struct MetadataSnapshots: Sendable {
     let directory: String
 
     /// The complete snapshots, oldest first.
-    package func list() throws(StorageError) -> [MetadataSnapshotName] {
-        try sizes().map(\.name)
-    }
+    package func list() throws(StorageError) -> [OffsetAndEpoch] { try sizes().map(\.id) }
 
     /// The complete snapshots and their sizes in bytes, oldest first.
-    package func sizes() throws(StorageError) -> [(name: MetadataSnapshotName, size: Int64)] {
+    func sizes() throws(StorageError) -> [Snapshot] {
         try storage.list(directory).compactMap { entry in
-            guard let (id, stage) = MetadataSnapshotName.parse(entry.name), stage == .complete else { return nil }
-            return (id, entry.size)
-        }.sorted { $0.name < $1.name }
+            guard let name = LogFileName.parseSnapshot(entry.name), name.isComplete else { return nil }
+            return Snapshot(id: OffsetAndEpoch(offset: name.endOffset, epoch: name.epoch), sizeInBytes: entry.size)
+        }.sorted { ($0.id.offset, $0.id.epoch) < ($1.id.offset, $1.id.epoch) }
     }
 
     /// The batches of a snapshot.
@@ -44,9 +42,9 @@ package struct MetadataSnapshots: Sendable {
     }
 
     /// The voters that a snapshot names at its beginning; nil if it names none.
-    func voters(in name: MetadataSnapshotName) throws -> VoterSet? {
-        let length = try read(name, at: 8, count: 4).getInteger(at: 0, as: Int32.self) ?? 0
-        var beginning = RecordBatchSequence(try read(name, at: 0, count: 12 + max(0, Int(length))))
+    func voters(in id: OffsetAndEpoch) throws -> VoterSet? {
+        let length = try read(id, at: 8, count: 4).getInteger(at: 0, as: Int32.self) ?? 0
+        var beginning = RecordBatchSequence(try read(id, at: 0, count: 12 + max(0, Int(length))))
         return try beginning.next().flatMap(QuorumMembership.voters)
     }
 
@@ -59,10 +57,10 @@ package struct MetadataSnapshots: Sendable {
     }
 
     /// Brings `loader` to where the snapshot stands.
-    package func load(_ name: MetadataSnapshotName, into loader: inout MetadataLoader) throws {
+    package func load(_ id: OffsetAndEpoch, into loader: inout MetadataLoader) throws {
         var delta = MetadataDelta()
-        for batch in try read("\(name)") { try loader.apply(batch, to: &delta) }
-        loader.finishSnapshot(endOffset: name.endOffset, epoch: name.epoch)
+        for batch in try read(id.fileName) { try loader.apply(batch, to: &delta) }
+        loader.finishSnapshot(endOffset: id.offset, epoch: id.epoch)
     }
 
     /// The bytes of a snapshot, in batches of bounded size.
@@ -101,22 +99,19 @@ package struct MetadataSnapshots: Sendable {
 
     /// Writes a snapshot durably, on any thread, for `complete` to give it its name; answers its size in bytes.
     func prepare(_ bytes: ByteBuffer, in part: String) throws(StorageError) -> Int64 {
+        // The log's records need the room more.
+        guard (try? storage.space())?.usable ?? .max >= bytes.readableBytes else {
+            throw StorageError(.noSpace, "No space left on device for \(path(part))")
+        }
         let file = storage.file(path(part))
         defer { file.close() }
-        // In pieces: the log's flushes wait for all that the disk has been given, and its records need the room more.
-        var rest = bytes
-        while rest.readableBytes > 0, let piece = rest.readSlice(length: min(rest.readableBytes, 4 << 20)) {
-            let isTooLarge = (try? storage.space())?.usable ?? .max < piece.readableBytes + rest.readableBytes
-            if isTooLarge { throw StorageError(.noSpace, "No space left on device for \(path(part))") }
-            try file.write(piece, at: Int64(bytes.readableBytes - rest.readableBytes - piece.readableBytes))
-            try file.synchronize()
-        }
+        try file.overwrite(with: bytes, durably: true)
         return Int64(bytes.readableBytes)
     }
 
     /// Gives a file that is whole and durable its name.
-    func complete(_ part: String, as name: MetadataSnapshotName) throws(StorageError) {
-        try storage.rename(path(part), to: path("\(name)"))
+    func complete(_ part: String, as id: OffsetAndEpoch) throws(StorageError) {
+        try storage.rename(path(part), to: path(id.fileName))
         try storage.synchronizeDirectory(directory)
     }
 
@@ -125,34 +120,38 @@ package struct MetadataSnapshots: Sendable {
     // MARK: From another replica, part by part
 
     /// A part of a snapshot's file.
-    func read(_ name: MetadataSnapshotName, at position: Int64, count: Int) throws(StorageError) -> ByteBuffer {
-        let file = storage.file(path("\(name)"))
+    func read(_ id: OffsetAndEpoch, at position: Int64, count: Int) throws(StorageError) -> ByteBuffer {
+        let file = storage.file(path(id.fileName))
         defer { file.close() }
         return try file.read(at: position, count: count)
     }
 
+    /// Writes a part durably: to flush all at the end would hold up the quorum's thread.
     func download(_ bytes: ByteBuffer, at position: Int64) throws(StorageError) {
         let file = storage.file(path(DiskReserve.download))
         defer { file.close() }
         try file.write(bytes, at: position)
+        try file.synchronize()
     }
 
-    /// Makes a snapshot that has come whole durable under its name; answers false if it is damaged, and removes it then.
-    func install(_ name: MetadataSnapshotName) throws(StorageError) -> Bool {
+    /// Gives a snapshot that has come whole its name; answers false if it is damaged, and removes it then.
+    func install(_ id: OffsetAndEpoch) throws(StorageError) -> Bool {
         let part = DiskReserve.download
         guard (try? read(part)) != nil else {
             try discard(part)
             return false
         }
-        let file = storage.file(path(part))
-        defer { file.close() }
-        try file.synchronize()
-        try complete(part, as: name)
+        try complete(part, as: id)
         return true
     }
 
     /// Removes a snapshot that is no longer needed.
-    package func remove(_ name: MetadataSnapshotName) throws(StorageError) { try discard("\(name)") }
+    package func remove(_ id: OffsetAndEpoch) throws(StorageError) { try discard(id.fileName) }
 
     private func path(_ name: String) -> String { directory.isEmpty ? name : directory + "/" + name }
+}
+
+extension OffsetAndEpoch {
+    /// Of the snapshot that ends here.
+    var fileName: String { LogFileName.snapshot(endOffset: offset, epoch: epoch) }
 }

@@ -37,7 +37,7 @@ package struct MetadataSnapshotter {
         lastTime = now
         // About what former processes have appended behind the last one.
         let (start, end) = (log.log.logStartOffset, log.log.logEndOffset)
-        let covered = max(start, try log.snapshots.list().map(\.endOffset).max() ?? 0)
+        let covered = max(start, try log.snapshots.list().map(\.offset).max() ?? 0)
         byteCountSince = log.log.byteCount / max(1, end - start) * max(0, end - covered)
     }
 
@@ -63,21 +63,19 @@ package struct MetadataSnapshotter {
                 control: kraftVersion > 0 ? try voters.controlRecords(kraftVersion: kraftVersion) : [],
                 metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
                 lastContainedTimestamp: wall, now: wall)
-            return try snapshots.prepare(bytes, in: Self.part(id))
+            return try snapshots.prepare(bytes, in: id.fileName + ".part")
         }
     }
-
-    private static func part(_ id: OffsetAndEpoch) -> String { "\(MetadataSnapshotName(id)).part" }
 
     /// Names the snapshot that was written; answers nil if a newer one has come from the leader meanwhile. Where that fails,
     /// another is due.
     mutating func finish(_ id: OffsetAndEpoch, _ size: Result<Int64, any Error>) throws -> Snapshot? {
         isUnderWay = false
-        defer { try? log.snapshots.discard(Self.part(id)) }
+        defer { try? log.snapshots.discard(id.fileName + ".part") }
         guard id.offset >= log.log.logStartOffset else { return nil }
         do {
             lastByteCount = try size.get()
-            try log.snapshots.complete(Self.part(id), as: MetadataSnapshotName(id))
+            try log.snapshots.complete(id.fileName + ".part", as: id)
             return Snapshot(id: id, sizeInBytes: lastByteCount)
         } catch {
             makeDue()
@@ -91,10 +89,10 @@ package struct MetadataSnapshotter {
     func dropPrefixIfDue(before kept: OffsetAndEpoch, announce: () throws -> Void) throws {
         let snapshots = try log.snapshots.sizes()
         guard policy.retentionByteCount >= 0,
-            log.log.byteCount + snapshots.reduce(0, { $0 + $1.size }) > policy.retentionByteCount
+            log.log.byteCount + snapshots.reduce(0, { $0 + $1.sizeInBytes }) > policy.retentionByteCount
         else { return }
         try announce()
-        for (name, _) in snapshots where name.endOffset < kept.offset { try log.snapshots.remove(name) }
+        for older in snapshots where older.id.offset < kept.offset { try log.snapshots.remove(older.id) }
         _ = try log.log.advanceLogStart(to: kept.offset)
         let files = try log.log.deleteSegments(below: kept.offset)
         if !files.isEmpty { try log.log.unlink(files) }

@@ -17,7 +17,7 @@ package final class QuorumDriver {
     /// What the state machine must know, in the order in which it happened.
     package enum News: Hashable, Sendable {
         /// It begins anew with this snapshot; the records after it follow.
-        case snapshot(MetadataSnapshotName)
+        case snapshot(OffsetAndEpoch)
         /// Records below are committed.
         case committed(below: Offset)
         /// This node leads. Everything before its epoch is committed.
@@ -25,7 +25,7 @@ package final class QuorumDriver {
         /// Another node leads, or none.
         case following
         /// A snapshot that was sent, or has come, is damaged. Another one is due if it is this node's.
-        case damaged(MetadataSnapshotName)
+        case damaged(OffsetAndEpoch)
     }
 
     private let directory: LogDirectory
@@ -292,8 +292,8 @@ package final class QuorumDriver {
     }
 
     /// Who is sent a damaged snapshot asks for it again, until there is another.
-    private func check(_ snapshot: MetadataSnapshotName) {
-        guard (try? metadataLog.snapshots.read("\(snapshot)")) == nil else { return }
+    private func check(_ snapshot: OffsetAndEpoch) {
+        guard (try? metadataLog.snapshots.read(snapshot.fileName)) == nil else { return }
         snapshotter.makeDue()
         news.append(.damaged(snapshot))
     }
@@ -331,7 +331,7 @@ package final class QuorumDriver {
                 throw MetadataLoadError(offset: id.offset, reason: "log and snapshot differ in epoch. \(advice)")
             }
             try log.truncateFullyAndStart(at: id.offset, now: now)
-            for older in try metadataLog.snapshots.list() where older.endOffset < id.offset {
+            for older in try metadataLog.snapshots.list() where older.offset < id.offset {
                 try metadataLog.snapshots.remove(older)
             }
         case .send(let correlation, let node, let endpoints, let request):
@@ -339,19 +339,19 @@ package final class QuorumDriver {
             peers?.send(request, correlation, to: node, endpoints: endpoints)
         case .reply(let token, let reply):
             if case .fetchSnapshot(let part) = reply, part.position == 0, part.byteCount > 0 {
-                check(MetadataSnapshotName(part.snapshotID))
+                check(part.snapshotID)
             }
             let bytes = try metadataLog.bytes(for: reply)
             askers.removeValue(forKey: token)?(QuorumReply(reply, bytes))
         case .beginSnapshotDownload, .abandonSnapshotDownload: try metadataLog.snapshots.discard(DiskReserve.download)
         case .writeSnapshotPart(_, _, let position): try metadataLog.snapshots.download(arrived, at: position)
         case .installSnapshot(let id):
-            let isSound = try metadataLog.snapshots.install(MetadataSnapshotName(id))
-            if !isSound { news.append(.damaged(MetadataSnapshotName(id))) }
+            let isSound = try metadataLog.snapshots.install(id)
+            if !isSound { news.append(.damaged(id)) }
             events.append(isSound ? .snapshotInstalled(id) : .snapshotRejected(id))
         case .loadSnapshot(let id):
-            news.append(.snapshot(MetadataSnapshotName(id)))
-            if let voters = try metadataLog.snapshots.voters(in: MetadataSnapshotName(id)) {
+            news.append(.snapshot(id))
+            if let voters = try metadataLog.snapshots.voters(in: id) {
                 events.append(.votersRead(voters, at: id.offset - 1))
             }
         case .highWatermarkAdvanced(let offset):
@@ -380,10 +380,6 @@ package final class QuorumDriver {
                 + "node that does not vote delete the folder \(MetadataLog.directory); keep all else. \(MetadataLog.costOfGoingBack)"
         )
     }
-}
-
-extension MetadataSnapshotName {
-    init(_ id: OffsetAndEpoch) { self.init(endOffset: id.offset, epoch: id.epoch) }
 }
 
 extension ElectionState {
