@@ -25,6 +25,7 @@ final class QuorumSimulation: @unchecked Sendable {
         let node: NodeID
         private unowned let simulation: QuorumSimulation
         var controller: ControllerDriver?
+        weak var quorum: QuorumDriver?
         var isOver = false
         /// The topics that this node knows by what changed.
         var topics: Set<TopicID> = []
@@ -148,7 +149,7 @@ final class QuorumSimulation: @unchecked Sendable {
             world: world, timers: timers, logger: logger)
         let controller = ControllerDriver(driven)
         try controller.start()
-        life.controller = controller
+        (life.controller, life.quorum) = (controller, quorum)
     }
 
     private static let config = Result { try BrokerConfig(layers: [], plugins: PluginSet {}) }

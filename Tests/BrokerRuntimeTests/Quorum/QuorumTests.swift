@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerController
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
 import NIOEmbedded
@@ -44,6 +45,17 @@ struct QuorumTests {
         simulation.addTopic(1)
         #expect(simulation.run(seconds: 1) { simulation.acknowledged.count == 1 })
         #expect(simulation.lives[1]?.topics == Set(simulation.acknowledged.keys))
+    }
+
+    @Test func `no other node can hear of new voters that a power cut would take from the leader`() throws {
+        let simulation = try QuorumSimulation(nodeCount: 1, seed: 1)
+        var log: MetadataLog?
+        try simulation.start(1) { log = $0 }
+        let quorum = try #require(simulation.lives[1]?.quorum)
+        let second = Voter(
+            key: ReplicaKey(id: 2, directoryID: id(2)), endpoints: [.init(name: "CONTROLLER", host: "b", port: 1)])
+        let end = try quorum.change(to: VoterSet(quorum.voters.voters + [second]))
+        #expect(log?.log.recoveryPoint == end)
     }
 
     @Test func `an owner changes the metadata no faster than a far node copies them`() throws {

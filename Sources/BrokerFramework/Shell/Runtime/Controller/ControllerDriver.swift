@@ -225,7 +225,7 @@ package final class ControllerDriver: Sendable {
                     ($0.key.id < 0 ? "" : "\($0.key.id) at ") + ($0.endpoints.first?.address ?? "?")
                 }
                 logger.warning(
-                    "the start waits for a leader of the controllers, which more than half of them elect; are they up, and there, and is this node.id nobody else's?",
+                    "the start waits for a leader of the controllers, which more than half of them elect, and to copy its metadata; if that takes too long: are they up, and there, and is this node.id nobody else's?",
                     metadata: ["controllers": "\(voters.joined(separator: ", "))"])
             }
         }

@@ -219,7 +219,11 @@ package final class QuorumDriver {
             throw KafkaError(.requestTimedOut, "Another change of the voters is not committed yet; try again.")
         }
         let end = try metadataLog.append(voters, epoch: epoch, now: world.wallTime())
-        do { try step(.votersAppended(epoch: epoch, voters)) } catch { fault = error }
+        do {
+            // Before others hear of it: a sole voter does not start beside one that knows more voters than it does.
+            try log.flush(now: world.wallTime())
+            try step(.votersAppended(epoch: epoch, voters))
+        } catch { fault = error }
         return end
     }
 
