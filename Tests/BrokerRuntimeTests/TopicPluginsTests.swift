@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerTestKit
 import BrokerMetadata
 import BrokerModel
@@ -149,6 +150,30 @@ struct TopicPluginsTests {
         var next = RecordBatchBuilder(producerID: 77, producerEpoch: 0, baseSequence: 8)
         next.append(timestamp: 5, key: ByteBuffer(string: "k"), value: ByteBuffer(string: "4"))
         #expect(try await client.produce(next.build(), to: "t").errorCode == .none, "the sequence goes on")
+        await broker.stop()
+    }
+
+    @Test func `very many logs share the checkpoints that their compaction needs`() async throws {
+        let storage = WatchedStorage()
+        let broker = try await TestBroker(storage: storage).start([
+            "log.cleaner.backoff.ms": "86400000", "log.initial.task.delay.ms": "86400000",
+        ])
+        let client = try await TestClient(broker)
+        let configs = [("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1")]
+        try await client.create("t", partitions: 1000, configs: configs)
+        let all = try (0..<1000).map { try broker.partitions.leading("t", $0) }
+        for partition in all {
+            var records = batch([("k", "old"), ("k", "new")])
+            _ = try partition.log.append(&records, leaderEpoch: 0, origin: .client, now: 0)
+            partition.log.highWatermark = 2
+        }
+        func uncompacted() -> Int { all.count { $0.logs.firstUncleanedOffset(of: $0.log, by: "compact") < 2 } }
+        await broker.applyRetention()
+        #expect(uncompacted() > 0, "not before the checkpoints know")
+        try all[0].logs.checkpointIfNeeded()
+        await broker.applyRetention()
+        #expect(uncompacted() == 0)
+        #expect(storage.replaced.count { $0 == "recovery-point-offset-checkpoint" } < 200)
         await broker.stop()
     }
 

@@ -91,7 +91,7 @@ BUGS = [
     ("producers keep the sequence numbers of what was cut", f"{LOG}/Log/PartitionLog+Truncate.swift",
      "state.producers = producers", "if !BUG { state.producers = producers }", "cluster"),
     ("the holes of a compaction pass for what a crash has lost", f"{RUNTIME}/Cleanup/Cleaner.swift",
-     "guard try partition.logs.checkpoint(", "guard try BUG || partition.logs.checkpoint(", "cluster"),
+     "let end = try partition.logs.checkpoint(", "let end = try BUG ? wanted : partition.logs.checkpoint(", "cluster"),
     ("a cancelled move drops the only replica that has everything", PLANNER,
      "return dropped.isEmpty ||", "return BUG && isr.isEmpty || dropped.isEmpty ||", "cluster"),
     ("eligible to lead though another commits alone", PLANNER,

@@ -61,7 +61,7 @@ struct BootstrapServers {
             else { continue }
             throw BrokerStartError(
                 "This directory names this node as the only voter, but \(server.address) knows others. Delete nothing. If they were "
-                    + "removed while they were down, stop them until this node runs. Otherwise, if they have "
+                    + "removed and have not heard of it, stop them until this node runs. Otherwise, if they have "
                     + "your topics, this was formatted anew or is a copy from before the cluster grew: move it away, and start without "
                     + "formatting. If only this node has them, stop the others and move their directories away. Nodes join by "
                     + "controller.quorum.bootstrap.servers, without controller.quorum.voters."

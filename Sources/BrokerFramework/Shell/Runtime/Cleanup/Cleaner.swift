@@ -145,8 +145,11 @@ package struct Cleaner: Sendable {
         _ range: Range<Offset>, of partition: Partition, _ view: CleanupLog, _ policy: ContainedCleanupPolicy
     ) throws {
         let (log, config) = (partition.log, partition.log.configuration)
-        guard let filter = policy.makeFilter(for: view),
-            case (var pass, let chosen)? = try observe(range, of: partition, view, policy, filter),
+        let wanted = view.segments.last { $0.nextOffset <= range.upperBound }?.nextOffset ?? 0
+        let end = try partition.logs.checkpoint(log, below: wanted)
+        guard end == wanted || end > view.firstUncleanedOffset, let filter = policy.makeFilter(for: view),
+            case (var pass, let chosen)? = try observe(
+                range.clamped(to: .min..<end), of: partition, view, policy, filter),
             let last = chosen.last
         else { return }
         if let obstacle = pass.obstacle {
@@ -158,7 +161,6 @@ package struct Cleaner: Sendable {
         guard pass.end > view.firstUncleanedOffset || pass.end >= last.nextOffset else { return }
         // Also the markers that it goes by: a power cut could abort the transaction whose records replace older ones.
         if !log.activeProducers.isEmpty { try log.flush(now: view.now) }
-        guard try partition.logs.checkpoint(log, below: last.nextOffset) else { return }
         var (before, after) = (Int64(0), Int64(0))
         // What policies promise by age goes by whole segments: young ones stay apart.
         let longest = partition.settings.plugins.cleanupPolicies.compactMap(\.policy.longestSegment?.wholeMilliseconds)

@@ -145,6 +145,9 @@ extension RunCleanupRequest: CleanupRequest {
             sealed = partition.log.activeBaseOffset
             // Nothing goes before it is known which producers wrote it, and that is noted with a flush.
             _ = try partition.log.flush(upTo: sealed, now: partition.world.wallTime())
+            if settings.plugins.rewritesRecords {
+                _ = try? partition.logs.checkpoint(partition.log, below: sealed, atOnce: true)
+            }
             guard try cleaner.clean(partition) != nil else { return nil }
         }
         guard partition.mayBeCleaned else {

@@ -351,15 +351,13 @@ package final class DirectoryLogs: Sendable {
     }
 
     /// Sees to it that no start recovers a log below `end`: it would take what cleaning leaves out for records that a crash has lost.
-    /// Answers whether that could be done. May block.
-    func checkpoint(_ log: PartitionLog, below end: Offset) throws -> Bool {
-        func isNoted() -> Bool {
-            min(log.recoveryPoint, state.withLock { $0.recoveryPoints[log.partition] ?? 0 }) >= end
-        }
-        if isNoted() { return true }
+    /// Answers how far that holds now. Where the files are large, the logs that want it share the next ones. May block.
+    func checkpoint(_ log: PartitionLog, below end: Offset, atOnce: Bool = false) throws -> Offset {
+        func noted() -> Offset { min(end, log.recoveryPoint, state.withLock { $0.recoveryPoints[log.partition] ?? 0 }) }
+        if noted() == end { return end }
         try log.flush(upTo: end, now: world.wallTime())
-        try checkpoint()
-        return isNoted()
+        if atOnce || state.withLock({ $0.recoveryPoints.count < 1000 }) { try checkpoint() } else { needCheckpoint() }
+        return noted()
     }
 
     /// Notes that a cleanup policy has judged everything below `offset`.
