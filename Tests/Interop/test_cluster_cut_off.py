@@ -124,9 +124,10 @@ def test_tombstones_stay_for_a_replica_that_goes_during_a_pass(executable):
         assert any(b"deleted" in file.read_bytes() for file in first.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
 
 
-def test_what_little_a_follower_lacks_does_not_wait_for_the_backlogs_of_others(executable):
+@pytest.mark.parametrize("last", [{}, {"storage": "memory"}])
+def test_what_little_a_follower_lacks_does_not_wait_for_the_backlogs_of_others(executable, last):
     with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), first.connect() as wire:
-        topics = [create({1: first, 2: second}, [1, 2], {}) for _ in range(5)]
+        topics = [create({1: first, 2: second}, [1, 2], configs) for configs in [{}] * 4 + [last]]
         second.freeze()
         for topic, size in zip(topics, (900_000, 900_000, 900_000, 200_000, 2000)):
             put(first, topic, bytes(size), acks=1)

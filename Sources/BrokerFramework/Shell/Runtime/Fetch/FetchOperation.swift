@@ -169,7 +169,9 @@ final class FetchOperation: Sendable {
         var mustAnswer = false
 
         func fit(_ read: inout FetchRead, at index: Int) {
-            read.follower?.spareBytes = min(read.maxBytes, spareByteCount / 2)
+            // A read that goes to another thread is fitted again, and may have been left no bytes the first time.
+            let wanted = max(read.maxBytes, read.follower?.spareBytes ?? 0)
+            read.follower?.spareBytes = min(wanted, spareByteCount / 2)
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
             read.minOneBatch = index < firstWithRecords
             read.sparesMemory = memoryByteCount > 1 << 20
