@@ -124,6 +124,16 @@ def test_tombstones_stay_for_a_replica_that_goes_during_a_pass(executable):
         assert any(b"deleted" in file.read_bytes() for file in first.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
 
 
+def test_no_node_is_said_to_be_free_to_go_while_a_broker_lags_in_the_metadata(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second):
+        commands = CommandLine(executable, first)
+        commands.ask("cluster", "describe", "--until-in-sync", "--timeout", 40)
+        second.freeze()
+        create({1: first}, [1], {})
+        assert "in sync yet" in commands.fails("cluster", "describe", "--until-in-sync", "--timeout", 3)
+        assert "Broker 2 lags" in commands.fails("cluster", "drain", 2, "--dry-run", "--timeout", 3)
+
+
 @pytest.mark.parametrize("last", [{}, {"storage": "memory"}])
 def test_what_little_a_follower_lacks_does_not_wait_for_the_backlogs_of_others(executable, last):
     with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), first.connect() as wire:

@@ -40,14 +40,16 @@ struct DescribeClusterCommand: ClientCommand {
     /// A cluster that will not tell is not waited for; one without a leader is.
     ///
     /// - Parameter first: the leader's first answer. Each voter must be heard of anew, since one that has just gone is not missed yet;
-    ///   and one that has a new disk is none for a moment.
+    ///   and one that has a new disk is none for a moment. Each broker must have the metadata of that time.
     private func hasAllVoters(_ admin: AdminClient, since first: inout QuorumDescription?) async -> Bool {
         do throws(ClientError) {
             let quorum = try await admin.describeQuorum()
             let former = first ?? quorum
             first = former
             let begun = former.voters.compactMap(\.lastFetchTimestamp).max() ?? 0
+            let brokers = try await admin.describeCluster().liveBrokers.map(\.id)
             return quorum.absentVoters.isEmpty && quorum.voters.count >= former.voters.count
+                && quorum.lagging(among: brokers, behind: former.highWatermark) == nil
                 && quorum.voters.allSatisfy { $0.id == quorum.leader || $0.lastFetchTimestamp ?? begun >= begun }
         } catch {
             guard let answer = error.server else { return error.code == .unsupportedVersion }
@@ -59,14 +61,14 @@ struct DescribeClusterCommand: ClientCommand {
         let end = ContinuousClock.now + .seconds(connection.timeout)
         var first: QuorumDescription?
         while true {
+            let hasAllVoters = await hasAllVoters(admin, since: &first)
             let cluster = try await admin.describeCluster()
             let replicas = ReplicaReport(try await admin.listTopics(includingInternal: true))
-            let hasAllVoters = await hasAllVoters(admin, since: &first)
             // A node that has just gone may still count as in sync.
             if replicas.isWhole, cluster.fencedBrokers.isEmpty, hasAllVoters { return }
             guard ContinuousClock.now < end else {
                 throw CommandFailure(
-                    "Not all replicas and voters are in sync yet.", kind: .timedOut,
+                    "Not all replicas, voters and brokers are in sync yet.", kind: .timedOut,
                     advice:
                         "'broker cluster describe' shows which, and --timeout says how long to wait. A node that has left counts until 'broker cluster forget'."
                 )

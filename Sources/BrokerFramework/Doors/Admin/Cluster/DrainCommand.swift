@@ -32,7 +32,7 @@ struct DrainCommand: ClientCommand {
                 throw CommandFailure(
                     "Nobody could take what broker \(nodes.text) has.", advice: "Start another broker first.")
             }
-            let voters = try await admin.describeQuorum().voters
+            let voters = try await quorumOnceAllKnow(admin, within: desk.patience).voters
             var held: Set<TopicPartition> = []
             for node in nodes {
                 let own = try await admin.findPartitions { $1.replicas.contains(node) }
@@ -55,6 +55,22 @@ struct DrainCommand: ClientCommand {
                 ReassignmentDesk.show(plan, output)
             }
             for node in Set(nodes).sorted() { try await release(node, voters.first { $0.id == node }, admin) }
+        }
+    }
+
+    /// Any broker may be asked where the partitions are, and one that lags would tell where they were.
+    private func quorumOnceAllKnow(_ admin: AdminClient, within patience: Duration) async throws -> QuorumDescription {
+        let (first, end) = (try await admin.describeQuorum(), ContinuousClock.now + patience)
+        while true {
+            let live = try await admin.describeCluster().liveBrokers.map(\.id)
+            guard let late = try await admin.describeQuorum().lagging(among: live, behind: first.highWatermark) else {
+                return first
+            }
+            guard ContinuousClock.now < end else {
+                throw CommandFailure(
+                    "Broker \(late) lags in the metadata.", kind: .timedOut, advice: "Wait, or stop it.")
+            }
+            try await Task.sleep(for: .milliseconds(200))
         }
     }
 

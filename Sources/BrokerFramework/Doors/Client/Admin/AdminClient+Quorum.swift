@@ -21,6 +21,11 @@ public struct QuorumDescription: Sendable, Hashable {
         }.map(\.id)
     }
 
+    /// One of `nodes` that is known to lack some of the metadata below `offset`: what it tells clients may be out of date.
+    package func lagging(among nodes: [NodeID], behind offset: Offset) -> NodeID? {
+        nodes.first { id in (voters + observers).filter { $0.id == id }.map(\.logEndOffset).max() ?? offset < offset }
+    }
+
     /// How far a member of the quorum has come.
     public struct Replica: Sendable, Hashable {
         public var id: NodeID
