@@ -123,7 +123,8 @@ def test_long_compactions_in_a_topic_s_storage_hold_up_no_producer_there(start_b
 
 
 def test_the_marker_by_which_a_value_is_replaced_is_on_the_disk_first(start_broker):
-    broker = start_broker(SOON)
+    # Checkpoints flush nothing: they tell what has been.
+    broker = start_broker(SOON | {"log.flush.offset.checkpoint.interval.ms": 100})
     name = create_topic(broker, cleanup_policy="compact", segment_bytes=MIB, min_cleanable_dirty_ratio="0.01")
     producer = confluent_kafka.Producer({"bootstrap.servers": f"{broker.host}:{broker.port}", "transactional.id": name})
     producer.init_transactions()
@@ -134,4 +135,4 @@ def test_the_marker_by_which_a_value_is_replaced_is_on_the_disk_first(start_brok
             producer.flush()
         producer.commit_transaction()
     until(lambda: "compacted a log" in broker.log(), 20, what="a pass")
-    assert f"{name} 0 5\n" in (broker.data / "recovery-point-offset-checkpoint").read_text()
+    until(lambda: f"{name} 0 5\n" in (broker.data / "recovery-point-offset-checkpoint").read_text(), what="the flush")
