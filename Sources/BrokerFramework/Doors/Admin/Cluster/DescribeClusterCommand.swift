@@ -24,7 +24,7 @@ struct DescribeClusterCommand: ClientCommand {
     var verbose = false
     @Flag(
         help:
-            "Wait until all replicas of the topics that you may describe are in sync and all voters are there, as long as --timeout says."
+            "Wait until all replicas of the topics that you may describe are in sync, all voters are there and no broker lags in the metadata, as long as --timeout says."
     )
     var untilInSync = false
     @OptionGroup var connection: ConnectionOptions
