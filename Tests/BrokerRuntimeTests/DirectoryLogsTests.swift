@@ -169,6 +169,31 @@ struct DirectoryLogsTests {
         for seed: UInt64 in 0..<20 { #expect(try killed.crash(seed: seed).file("t-0/records").size() == 6) }
     }
 
+    @Test func `checkpoints that were begun after somebody asked for them will do, whatever others need by then`()
+        throws
+    {
+        let ticks = Mutex<Int64>(0)
+        let meanwhile = Mutex<DirectoryLogs?>(nil)
+        var world = TestWorld().world
+        world.monotonicNanoseconds = {
+            let now = ticks.withLock { exchange(&$0, with: $0 + 1) }
+            if let logs = meanwhile.withLock({ $0.take() }) {
+                try? logs.checkpointIfNeeded()
+                logs.needCheckpoint()
+            }
+            return now
+        }
+        let logs = try open(storage, Self.topic, world: world)
+        func writtenCount() throws -> Int {
+            let before = storage.replaced.count
+            try logs.checkpointIfNeeded()
+            return storage.replaced.dropFirst(before).count { $0 == "recovery-point-offset-checkpoint" }
+        }
+        logs.needCheckpoint()
+        meanwhile.withLock { $0 = logs }
+        #expect(try [writtenCount(), writtenCount(), writtenCount()] == [1, 1, 0])
+    }
+
     @Test func `logs without records have no lines in the checkpoints, which do not pass for lost`() throws {
         let logs = try open()
         func noted(_ file: String) throws -> [TopicPartition: Offset]? {

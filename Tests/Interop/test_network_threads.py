@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -162,3 +163,19 @@ def test_a_follower_copies_on_while_one_log_takes_long_to_flush(cluster):
         until(lambda: b"second" in segment.read_bytes(), what="the copy")
         with cluster[1].connect() as wire:
             assert produce(wire, other, timeout=4000).error == 0
+
+
+def test_the_logs_that_a_follower_has_to_cut_wait_for_the_disk_together(cluster, tmp_path):
+    topics = [create(cluster, [1, 2], {"min.insync.replicas": 2}) for _ in range(20)]
+    cluster[2].stop()
+    for topic in topics:
+        put(cluster[1], topic, b"never", acks=1)
+    segments, calls = [cluster[1].data / f"{topic}-0" / f"{0:020}.log" for topic in topics], tmp_path / "calls"
+    cluster[1].freeze()
+    cluster[2].start()
+    until(lambda: all(leader({2: cluster[2]}, topic)[0] == 2 for topic in topics), 40, what="the other leader")
+    paths = (word for segment in segments for word in ("-P", segment))
+    with traced([cluster[1]], "-y", "-o", calls, *paths, "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:delay_enter=60s"):
+        cluster[1].process.send_signal(signal.SIGCONT)
+        until(lambda: all(str(segment) in calls.read_text() for segment in segments), 30, what="a flush of each under way")
+    assert [end(cluster, topic, {1, 2}) for topic in topics] == [0] * len(topics)

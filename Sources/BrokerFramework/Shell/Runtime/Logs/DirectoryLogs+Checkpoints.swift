@@ -39,9 +39,13 @@ extension DirectoryLogs {
 
     /// Writes the checkpoints if they would mislead a start, once for all who ask meanwhile. May block.
     package func checkpointIfNeeded() throws(StorageError) {
-        try checkpointing.withLock { _ throws(StorageError) in
-            guard state.withLock({ $0.needsCheckpoint }) else { return }
+        let asked = world.monotonicNanoseconds()
+        try checkpointing.withLock { lastBegun throws(StorageError) in
+            // What others have come to need since is theirs to wait for.
+            guard lastBegun <= asked, state.withLock({ $0.needsCheckpoint }) else { return }
+            let begun = world.monotonicNanoseconds()
             try writeCheckpoints()
+            lastBegun = begun
         }
     }
 

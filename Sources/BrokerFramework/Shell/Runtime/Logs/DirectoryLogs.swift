@@ -97,9 +97,9 @@ package final class DirectoryLogs: Sendable {
     /// Of the logs that were opened since those were last limited for it.
     private let readProducerCount = Atomic(0)
     let state = UnfairMutex(State())
-    /// Held while checkpoints are gathered and written: an older one must not come last.
-    let checkpointing = Mutex(())
-    /// The same for the one of logs' starts. It knows when the last was begun.
+    /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last that was needed was begun.
+    let checkpointing = Mutex(Int64.min)
+    /// The same for the one of logs' starts.
     let checkpointingStarts = Mutex(Int64.min)
 
     package init(

@@ -308,7 +308,7 @@ final class ReplicaFetcher: Sendable {
             for answer in answers { take(answer) }
             return next()
         }
-        surroundings.threads.run { [self] in
+        surroundings.threads.copying.run { [self] in
             var fileMakerCount = 0
             for answer in answers {
                 let makesFiles = !answer.needsStart && answer.partition.makesFiles(for: answer.records)
@@ -386,7 +386,7 @@ final class ReplicaFetcher: Sendable {
         cutAside(own.partition, holding: byteCount) { [self, own] () throws(LogError) in try append(own) }
     }
 
-    /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile, and topics take turns.
+    /// Each cut waits for the disk, and an election brings thousands: the other partitions are copied meanwhile, and topics take turns.
     private func cutAside(
         _ partition: Partition, holding byteCount: Int = 0, _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
@@ -407,7 +407,11 @@ final class ReplicaFetcher: Sendable {
             }
             begin()
         }
-        cuts.hand(work, of: partition.topic.topic, to: surroundings.threads.runLong)
+        // Appends keep a processor busy, and gain nothing by many threads.
+        let threads = surroundings.threads
+        cuts.hand(work, of: partition.topic.topic) {
+            byteCount > 0 ? threads.copying.runLong($0) : threads.cutting.run($0)
+        }
     }
 
     private func failed(_ partition: Partition, _ error: LogError, _ byteCount: Int) {

@@ -27,12 +27,12 @@ package final class ReplicaFetchers: Sendable {
         let limits: Limits
         let backoffMilliseconds: Int64
         let configuration: OutboundConfiguration
-        let threads: any WorkThreads
+        let threads: BrokerThreads
         let throttle: ReplicationThrottle
-        let timers: Timers
         let logger: Logger
         let complaints: RateLimit
 
+        var timers: Timers { threads.timers }
         var brokerEpoch: Int64 { metadata.brokerEpoch.load(ordering: .acquiring) }
 
         /// Where another broker is found; nil while it is not there.
@@ -75,10 +75,8 @@ package final class ReplicaFetchers: Sendable {
                 maxResponseBytes: Int32(clamping: config.int("replica.fetch.response.max.bytes")),
                 maxPartitionBytes: Int32(clamping: config.int("replica.fetch.max.bytes"))),
             backoffMilliseconds: config.long("replica.fetch.backoff.ms"),
-            configuration: outbound,
-            threads: threads.copying,
+            configuration: outbound, threads: threads,
             throttle: ReplicationThrottle("follower.replication.throttled.rate", live, world: world),
-            timers: threads.timers,
             logger: basis.logger, complaints: RateLimit(5, perMilliseconds: 10_000, world))
     }
 

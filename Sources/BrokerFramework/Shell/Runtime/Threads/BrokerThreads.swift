@@ -27,6 +27,8 @@ struct BrokerThreads: Sendable {
     let inquiries: any WorkThreads
     /// For leaders' answers that take long to copy. Producers wait for them, and must not wait for thousands of flushes.
     let copying: any WorkThreads
+    /// For followers' cuts. An election brings thousands, and those that wait for the disk together share its flushes.
+    let cutting: any WorkThreads
     /// For replicas that take up their roles: a failover must not wait for flushes.
     let replicas: any WorkThreads
     /// For the controller's large decisions and snapshots: all changes wait for those, and must not wait for flushes.
@@ -58,7 +60,7 @@ struct BrokerThreads: Sendable {
         workers = make(Self.workerCount(config))
         (side, groups, transactions, inquiries) = (make(4), make(4), make(4), make(4))
         (controlSide, copying, replicas, cleaning) = (make(4), make(4), make(4), make(4))
-        (metadata, longRequests, cleanupRequests) = (make(4), make(8), make(8))
+        (metadata, longRequests, cleanupRequests, cutting) = (make(4), make(8), make(8), make(64))
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
@@ -75,7 +77,7 @@ struct BrokerThreads: Sendable {
 
     /// Those whose work a stop waits for: it answers by an event loop.
     private var awaitedPools: [any WorkThreads] {
-        [transactions, groups, copying, replicas, metadata, cleaning, cleanupRequests]
+        [transactions, groups, copying, cutting, replicas, metadata, cleaning, cleanupRequests]
     }
 
     /// How this broker speaks to other nodes, on its own threads.
