@@ -4,20 +4,16 @@ internal import BrokerPrimitives
 
 /// Which partitions of a cluster lack a leader or replicas in sync, and why.
 struct ReplicaReport {
-    private typealias Lacking = (topic: String, partition: PartitionMetadata)
-
     private let partitionCount: Int
-    private let lacking: [Lacking]
+    private let lacking: [(name: TopicPartition, partition: PartitionMetadata)]
     /// The bytes of each replica that lacks nothing but records, and of its leader.
     private var sizes: [TopicPartition: [NodeID: Int64]] = [:]
     private static let shownCount = 20
 
     init(_ topics: [TopicMetadata]) {
         partitionCount = topics.reduce(0) { $0 + $1.partitions.count }
-        lacking = topics.flatMap { topic in
-            topic.partitions.filter { $0.leader == nil || $0.inSyncReplicas.count < $0.replicas.count }.map {
-                (topic.name, $0)
-            }
+        lacking = topics.flatMap(\.namedPartitions).filter { _, partition in
+            partition.leader == nil || partition.inSyncReplicas.count < partition.replicas.count
         }
     }
 
@@ -33,8 +29,8 @@ struct ReplicaReport {
     }
 
     /// The followers that are there and not in sync, and how many bytes they lack.
-    private func lags(_ topic: String, _ partition: PartitionMetadata) -> [(id: NodeID, byteCount: Int64?)] {
-        let sizes = sizes[TopicPartition(topic: topic, partition: partition.index)] ?? [:]
+    private func lags(_ name: TopicPartition, _ partition: PartitionMetadata) -> [(id: NodeID, byteCount: Int64?)] {
+        let sizes = sizes[name] ?? [:]
         return partition.catchingUp.map { id in
             (id, partition.leader.flatMap { sizes[$0] }.map { max(0, $0 - (sizes[id] ?? 0)) })
         }
@@ -48,12 +44,12 @@ struct ReplicaReport {
         out.line("Partitions  \(partitionCount), \(lacking.count) of them lack replicas or a leader")
         let header = ["TOPIC", "PARTITION", "LEADER", "IN SYNC", "NOT THERE", "CATCHING UP"]
         let worstFirst = lacking.filter { $0.partition.leader == nil } + lacking.filter { $0.partition.leader != nil }
-        out.table(worstFirst.prefix(Self.shownCount), header, indent: 2) { topic, partition in
-            let late = lags(topic, partition).map { id, count in
+        out.table(worstFirst.prefix(Self.shownCount), header, indent: 2) { name, partition in
+            let late = lags(name, partition).map { id, count in
                 "\(id)" + (count.map { " (\(HumanUnits.size($0)) behind)" } ?? "")
             }
             return [
-                topic, "\(partition.index)", partition.leader.map { "\($0)" } ?? "none",
+                name.topic, "\(partition.index)", partition.leader.map { "\($0)" } ?? "none",
                 partition.inSyncReplicas.sorted().cell, partition.offlineReplicas.sorted().cell,
                 late.isEmpty ? nil : late.joined(separator: ", "),
             ]
@@ -72,12 +68,12 @@ struct ReplicaReport {
     var json: JSONValue {
         [
             "count": partitionCount,
-            "lacking": lacking.objects { topic, partition in
+            "lacking": lacking.objects { name, partition in
                 [
-                    "topic": topic, "partition": partition.index, "leader": partition.leader,
+                    "topic": name.topic, "partition": partition.index, "leader": partition.leader,
                     "replicas": partition.replicas, "inSync": partition.inSyncReplicas,
                     "offline": partition.offlineReplicas,
-                    "catchingUp": lags(topic, partition).objects { ["id": $0.id, "bytesBehind": $0.byteCount] },
+                    "catchingUp": lags(name, partition).objects { ["id": $0.id, "bytesBehind": $0.byteCount] },
                 ]
             },
         ]

@@ -29,13 +29,10 @@ struct ReassignmentDesk {
         func mayMove(_ partition: PartitionMetadata) -> Bool {
             balances || partition.offlineReplicas.isEmpty || !Set(leaving).isDisjoint(with: partition.replicas)
         }
-        let partitions = chosen.flatMap { topic in
-            topic.partitions.filter(mayMove).map { partition in
-                let name = TopicPartition(topic: topic.name, partition: partition.index)
-                return ReassignmentPlan.Partition(
-                    partition: name, replicas: targets[name] ?? partition.replicas,
-                    byteCount: sizes[name]?.values.max() ?? 0)
-            }
+        let partitions = chosen.flatMap(\.namedPartitions).filter { mayMove($0.partition) }.map { name, partition in
+            ReassignmentPlan.Partition(
+                partition: name, replicas: targets[name] ?? partition.replicas,
+                byteCount: sizes[name]?.values.max() ?? 0)
         }
         return try ReassignmentPlan(
             partitions, on: live.filter { brokers?.contains($0.id) ?? true }.map { .init(id: $0.id, rack: $0.rack) },

@@ -4,12 +4,8 @@ import BrokerModel
 extension AdminClient {
     /// Of all topics, as a broker knows them.
     func findPartitions(where isWanted: (TopicPartition, PartitionMetadata) -> Bool) async throws -> [TopicPartition] {
-        try await listTopics(includingInternal: true).flatMap { topic in
-            topic.partitions.compactMap { partition in
-                let name = TopicPartition(topic: topic.name, partition: partition.index)
-                return isWanted(name, partition) ? name : nil
-            }
-        }
+        let all = try await listTopics(includingInternal: true).flatMap(\.namedPartitions)
+        return all.filter { isWanted($0.name, $0.partition) }.map(\.name)
     }
 
     /// The partitions of a topic that are meant, all if none is named; those that do not exist are an error.

@@ -63,9 +63,8 @@ struct DescribeTopicCommand: ClientCommand {
     ) {
         out.line("Topic '\(topic.name)', id \(topic.id), \(HumanUnits.count(topic.partitions.count, "partition"))")
         out.table(
-            topic.partitions, ["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"], indent: 2
-        ) { partition in
-            let key = TopicPartition(topic: topic.name, partition: partition.index)
+            topic.namedPartitions, ["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"], indent: 2
+        ) { key, partition in
             let start = starts[key]
             let end = ends[key]
             let count = start.flatMap { start in end.map { "\($0 &- start)" } }
@@ -84,9 +83,8 @@ struct DescribeTopicCommand: ClientCommand {
     private func json(
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry]?
     ) -> JSONValue {
-        let partitions = topic.partitions.objects { partition in
-            let key = TopicPartition(topic: topic.name, partition: partition.index)
-            return [
+        let partitions = topic.namedPartitions.objects { key, partition in
+            [
                 "partition": partition.index, "leader": partition.leader, "leaderEpoch": partition.leaderEpoch,
                 "replicas": partition.replicas, "inSync": partition.inSyncReplicas, "start": starts[key],
                 "end": ends[key],

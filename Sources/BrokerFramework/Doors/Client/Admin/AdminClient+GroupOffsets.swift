@@ -86,9 +86,7 @@ extension AdminClient {
             .topics
         // A partition nothing is committed of is one that nobody has read, not one that does not count.
         for topic in Set(wanted.map(\.topic)) {
-            for partition in topics[topic]?.partitions ?? [] {
-                wanted.insert(TopicPartition(topic: topic, partition: partition.index))
-            }
+            wanted.formUnion(topics[topic]?.namedPartitions.map(\.name) ?? [])
         }
         // What is gone, or has no leader, would hold up the rest.
         let reachable = wanted.filter { topics[$0.topic]?[$0.partition]?.leader != nil }

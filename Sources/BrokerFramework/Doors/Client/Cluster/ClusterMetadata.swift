@@ -35,6 +35,11 @@ public struct TopicMetadata: Hashable, Sendable {
         if partitions.indices.contains(place), partitions[place].index == partition { return partitions[place] }
         return partitions.first { $0.index == partition }
     }
+
+    /// The partitions, each with the name that it has in the cluster.
+    package var namedPartitions: [(name: TopicPartition, partition: PartitionMetadata)] {
+        partitions.map { (name: TopicPartition(topic: name, partition: $0.index), partition: $0) }
+    }
 }
 
 /// A partition's replicas.
