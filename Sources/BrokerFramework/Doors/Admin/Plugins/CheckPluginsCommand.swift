@@ -59,17 +59,12 @@ struct CheckPluginsCommand: AsyncParsableCommand {
     func run() async throws {
         let chosen = try chosen()
         let values = try values(for: chosen)
-        var out = Output()
         var failureCount = 0
         for plugin in chosen {
             let result = await result(of: plugin, values)
             if !result.violations.isEmpty { failureCount += 1 }
-            switch output {
-            case .text: write(result, of: plugin, to: &out)
-            case .json: out.line(Self.json(result, of: plugin))
-            }
             // An exam may take seconds: whoever waits sees what is known.
-            out.flush()
+            output.write(json: [Self.json(result, of: plugin)]) { write(result, of: plugin, to: &$0) }
         }
         if failureCount > 0 { throw ExitCode.failure }
     }

@@ -33,27 +33,23 @@ struct ExplainAclsCommand: ClientCommand {
             if acls.host == nil, entries.contains(where: { $0.host != "*" }) {
                 Output.note("Some ACLs are for one address, and count here only with --from.")
             }
-            var out = Output()
             for subject in subjects {
                 guard let operation = subject.operation, subject.pattern == .literal else {
                     throw CommandFailure("Ask for one operation and one name at a time, not for all.", kind: .usage)
                 }
                 let answer = explanation.answer(
                     AuthorizableAction(operation, on: subject.resource, named: subject.name))
-                switch output {
-                case .text:
+                let json: JSONValue = [
+                    "operation": operation.words, "resource": subject.resource.words, "name": subject.name,
+                    "allowed": answer.isAllowed, "reason": answer.reason, "acls": answer.entries.map(AclReport.json),
+                ]
+                output.write(json: [json]) { out in
                     let name =
                         subject.resource == .cluster ? "the cluster" : "\(subject.resource.words) \(subject.name)"
                     out.line(
                         "\(AclOptions.principal(acls.user)): \(operation.words) on \(name): \(answer.isAllowed ? "yes" : "no"), \(answer.reason)"
                     )
                     for entry in answer.entries { out.line("  " + AclReport.sentence(entry)) }
-                case .json:
-                    out.line([
-                        "operation": operation.words, "resource": subject.resource.words, "name": subject.name,
-                        "allowed": answer.isAllowed, "reason": answer.reason,
-                        "acls": answer.entries.map(AclReport.json),
-                    ])
                 }
             }
         }
