@@ -12,15 +12,6 @@ public struct RecordInterceptorExam {
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] { Findings.of(examine) }
 
-    /// What became of a record.
-    private enum Verdict: Equatable {
-        case kept(Record?)
-        case refused
-        case unable(String)
-
-        var isKept: Bool { if case .kept = self { true } else { false } }
-    }
-
     private static let records: [(name: String, record: Record)] = {
         let texts: [(String, ByteBuffer?)] = [
             ("nothing", nil), ("no bytes", ByteBuffer()), ("text", ByteBuffer(string: "text")),
@@ -49,10 +40,9 @@ public struct RecordInterceptorExam {
         topic: "exam", partition: 0,
         client: RequestContext(principal: "User:exam", host: "192.0.2.1", listener: "EXAM", clientID: nil))
 
-    private func judge(_ record: Record, by interceptor: any RecordInterceptor) -> Verdict {
-        do throws(PluginError) { return .kept(try interceptor.intercept(record, in: Self.context)) } catch {
-            return error.remedy == .fallBack ? .unable(error.message) : .refused
-        }
+    /// What became of a record.
+    private func judge(_ record: Record, by interceptor: any RecordInterceptor) -> Result<Record?, PluginError> {
+        Result { () throws(PluginError) in try interceptor.intercept(record, in: Self.context) }
     }
 
     private func examine() throws {
@@ -61,17 +51,21 @@ public struct RecordInterceptorExam {
         guard expectQuick({ _ = judge(record, by: one) }) else { return }
         for (name, record) in Self.records {
             let verdict = judge(record, by: one)
-            if case .unable(let why) = verdict {
-                expect("every record can be judged", false, "\(name): \(why)")
+            if case .failure(let error) = verdict, error.remedy == .fallBack {
+                expect("every record can be judged", false, "\(name): \(error.message)")
                 continue
             }
             expect(
                 "a record's verdict depends on the record alone",
                 verdict.isKept == judge(record, by: one).isKept && verdict.isKept == judge(record, by: other).isKept,
                 "\(name) is taken once and refused once")
-            guard case .kept(let replacement?) = verdict else { continue }
+            guard case .success(let replacement?) = verdict else { continue }
             let growth = replacement.contentByteCount - record.contentByteCount
             expect("a replacement is at most 1 MiB larger", growth <= 1 << 20, "\(name) grows by \(growth) bytes")
         }
     }
+}
+
+extension Result {
+    fileprivate var isKept: Bool { if case .success = self { true } else { false } }
 }
