@@ -72,7 +72,7 @@ import Testing
         while let chunk = stream.readSlice(length: min(step, stream.readableBytes)), chunk.readableBytes > 0 {
             lines += splitter.split(chunk).map { String(buffer: $0) }
         }
-        if let rest = splitter.rest() { lines.append(String(buffer: rest)) }
+        if let rest = splitter.rest { lines.append(String(buffer: rest)) }
         #expect(lines == ["one", "", "two", "three"])
     }
 
@@ -84,7 +84,7 @@ import Testing
         while let chunk = stream.readSlice(length: min(step, stream.readableBytes)), chunk.readableBytes > 0 {
             lines += splitter.split(chunk).map { String(buffer: $0) }
         }
-        if let rest = splitter.rest() { lines.append(String(buffer: rest)) }
+        if let rest = splitter.rest { lines.append(String(buffer: rest)) }
         #expect(lines == ["one", "two", ">==", "three", ">"])
     }
 

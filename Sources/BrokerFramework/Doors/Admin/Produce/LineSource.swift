@@ -28,7 +28,7 @@ struct LineSource {
             guard let chunk = try await NIOThreadPool.singleton.runIfActive(Self.readChunk) else { return nil }
             if chunk.readableBytes == 0 {
                 isAtEnd = true
-                return splitter.rest().map { [$0] }
+                return splitter.rest.map { [$0] }
             }
             let lines = splitter.split(chunk)
             lineCount += lines.count
@@ -100,10 +100,7 @@ struct LineSplitter {
     }
 
     /// What is left behind the last delimiter.
-    mutating func rest() -> ByteBuffer? {
-        defer { pending = ByteBuffer() }
-        return pending.readableBytes > 0 ? pending : nil
-    }
+    var rest: ByteBuffer? { pending.readableBytes > 0 ? pending : nil }
 }
 
 extension ByteBuffer {
