@@ -27,13 +27,13 @@ private func marker(commits: Bool, at offset: Offset, producer: ProducerID) -> B
 }
 
 private func fetched(
-    _ batches: [ByteBuffer], from position: Offset = 0, aborted: [(ProducerID, Offset)]? = nil
+    _ batches: [ByteBuffer], from position: Offset = 0, aborted: [(ProducerID, Offset)] = []
 ) -> FetchedRecords {
     var bytes = ByteBuffer()
     for batch in batches { bytes.writeImmutableBuffer(batch) }
     return FetchedRecords(
         partition: partition(), position: position, bytes: bytes,
-        aborted: aborted.map { AbortedTransactions($0.map { (producerID: $0.0, firstOffset: $0.1) }) })
+        aborted: AbortedTransactions(aborted.map { (producerID: $0.0, firstOffset: $0.1) }))
 }
 
 /// Everything that is given out, as `offset:value`.

@@ -271,9 +271,8 @@ extension Consumer {
             guard let bytes = answer.records?.buffer, bytes.readableBytes > 0 else { return }
             let turn = nextGeneration()
             partitions[partition]?.turn = turn
-            let aborted =
-                configuration.isolation == .readCommitted
-                ? AbortedTransactions((answer.abortedTransactions ?? []).map { ($0.producerID, $0.firstOffset) }) : nil
+            let hidden = configuration.isolation == .readCommitted ? answer.abortedTransactions : nil
+            let aborted = AbortedTransactions((hidden ?? []).map { ($0.producerID, $0.firstOffset) })
             partitions[partition]?.fetched = FetchedRecords(
                 partition: partition, position: item.offset, bytes: bytes, aborted: aborted)
         case .none where resetPosition != .missing || answer.divergingEpoch.endOffset >= item.offset:

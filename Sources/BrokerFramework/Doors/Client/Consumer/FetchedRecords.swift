@@ -22,11 +22,11 @@ struct FetchedRecords: Sendable {
     private var header: RecordBatchHeader?
     private var aborted: AbortedTransactions
 
-    /// - Parameter aborted: nil if aborted transactions are shown.
-    init(partition: TopicPartition, position: Offset, bytes: ByteBuffer, aborted: AbortedTransactions?) {
+    /// - Parameter aborted: none if aborted transactions are shown.
+    init(partition: TopicPartition, position: Offset, bytes: ByteBuffer, aborted: AbortedTransactions) {
         self.partition = partition
         self.position = position
-        self.aborted = aborted ?? AbortedTransactions([])
+        self.aborted = aborted
         batches = RecordBatchSequence(bytes)
     }
 
