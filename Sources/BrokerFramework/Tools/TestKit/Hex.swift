@@ -7,10 +7,7 @@ extension ByteBuffer {
         self.init(bytes: stride(from: 0, to: digits.count - 1, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) })
     }
 
-    package var hex: String {
-        let digits = Array("0123456789abcdef")
-        return String(readableBytesView.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] })
-    }
+    package var hex: String { hexDump(format: .compact) }
 
     /// A copy with `byte` at `position`.
     package func replacing(at position: Int, with byte: UInt8) -> ByteBuffer {
