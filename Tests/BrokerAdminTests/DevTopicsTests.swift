@@ -18,12 +18,13 @@ struct DevTopicsTests {
             """
             [{"name": "a", "partitions": 3, "configs": {"retention.ms": 60000, "segment.ms": "7d", "cleanup.policy": "compact"}},
              {"name": "b", "records": [{"key": "k", "value": "v", "partition": 0}, {"value": null}]},
-             {"name": "c", "records": "c.jsonl"}]
+             {"name": "c", "configs": {"retention.ms": null}, "records": "c.jsonl"}]
             """, files: ["c.jsonl": [#"{"value":"1"}"#, #"{"value":"2"}"#]])
         #expect(read.topics.map(\.name) == ["a", "b", "c"])
         #expect(read.topics[0].partitionCount == 3)
         #expect(
             read.topics[0].configs == ["retention.ms": "60000", "segment.ms": "604800000", "cleanup.policy": "compact"])
+        #expect(read.topics[2].configs.isEmpty)
         #expect(read.records.map(\.topic) == ["b", "b", "c", "c"])
         #expect(read.records.map(\.partition) == [0, nil, nil, nil])
         #expect(read.records.map { $0.value.map { String(buffer: $0) } } == ["v", nil, "1", "2"])

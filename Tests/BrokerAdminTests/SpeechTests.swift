@@ -70,7 +70,8 @@ import Testing
             ("broker x -b h : 1 y", "h:1"), ("broker x --bootstrap-server = h : 1,g : 2", "h:1,g:2"),
         ] as [(String, String?)])
     func `the cluster is the one that the line names`(line: String, servers: String?) {
-        #expect(Candidates.bootstrapServer(line.split(separator: " ").map(String.init)) == servers)
+        let words = line.split(separator: " ").map(String.init)
+        #expect(Candidates.value(of: "--bootstrap-server=", "-b", in: words) == servers)
     }
 
     @Test func `keys are those of what the line is about`() {

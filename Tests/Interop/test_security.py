@@ -429,6 +429,11 @@ def test_a_password_that_is_not_ascii_is_refused_in_words(start_broker, authorit
                       "ssl.keystore.password": "sécret"})
 
 
+def test_a_key_store_that_cannot_be_read_does_not_pass_for_an_empty_one(start_broker, tmp_path):
+    with pytest.raises(AssertionError, match="cannot be read: Is a directory"):
+        start_broker({"listeners": "SSL://127.0.0.1:0", "inter.broker.listener.name": "SSL", "ssl.keystore.location": tmp_path})
+
+
 def test_the_commands_for_acls_confirm_nothing_that_does_not_hold(secure):
     cli = CommandLine(secure.executable, secure)
     cli.ask("acls", "allow", "nora", "--operation", "create:cluster", "--read", "q")

@@ -29,8 +29,8 @@ enum Candidates {
         _ words: [String], _ question: @escaping @Sendable (AdminClient) async throws(ClientError) -> [String]
     ) async -> [String] {
         var connection = ConnectionOptions()
-        connection.bootstrapServer = bootstrapServer(words)
-        connection.commandConfig = words.firstIndex(of: "--command-config").flatMap { words.dropFirst($0 + 1).first }
+        connection.bootstrapServer = value(of: "--bootstrap-server=", "-b", in: words)
+        connection.commandConfig = value(of: "--command-config=", in: words)
         connection.givenTimeout = Double(limitMilliseconds) / 1000
         guard let configuration = try? connection.configuration else { return [] }
         let (answers, answer) = AsyncStream<[String]>.makeStream()
@@ -61,18 +61,14 @@ enum Candidates {
         name.unicodeScalars.allSatisfy { $0.properties.isAlphabetic || "0123456789-_.:/@+".unicodeScalars.contains($0) }
     }
 
-    /// The value of `-b` or `--bootstrap-server` among a command line's words, as the shell hands them over.
-    static func bootstrapServer(_ words: [String]) -> String? {
+    /// The value of an option among a command line's words, as the shell hands them over.
+    ///
+    /// - Parameter spellings: as they stand before a value in the same word.
+    static func value(of spellings: String..., in words: [String]) -> String? {
         for (index, word) in words.enumerated() {
-            let rest = words[(index + 1)...]
-            var value: String?
-            if word == "-b" || word == "--bootstrap-server" {
-                value = joined(rest)
-            } else if word.hasPrefix("--bootstrap-server=") {
-                value = joined([String(word.dropFirst("--bootstrap-server=".count))] + rest)
-            } else if word.hasPrefix("-b"), word.count > 2 {
-                value = joined([String(word.dropFirst(2))] + rest)
-            }
+            guard let spelling = spellings.first(where: (word + "=").hasPrefix) else { continue }
+            let attached = word.count > spelling.count ? [String(word.dropFirst(spelling.count))] : []
+            let value = joined(attached + words[(index + 1)...])
             if let value, !value.isEmpty { return value.filter { $0 != "\"" && $0 != "'" && $0 != "\\" } }
         }
         return nil

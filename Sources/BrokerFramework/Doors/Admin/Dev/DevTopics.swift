@@ -58,7 +58,7 @@ struct DevTopics: Sendable, Equatable {
         case nil, .null?: return [:]
         case .object(let members)?:
             var configs: [String: String] = [:]
-            for member in members {
+            for member in members where member.value != .null {
                 // Numbers and truths look the same in Kafka's texts; times and sizes may have units, as in commands.
                 let text = member.value.text.map { HumanUnits.plain($0, for: member.name) }
                 configs[member.name] = text ?? member.value.description
