@@ -194,6 +194,26 @@ struct DirectoryLogsTests {
         #expect(try [writtenCount(), writtenCount(), writtenCount()] == [1, 1, 0])
     }
 
+    @Test func `checkpoints tell a cut beforehand, and are not relied on when they have failed half way`() throws {
+        let logs = try open()
+        let log = try log(logs, 0)
+        var batch = producerBatch(3).build()
+        _ = try log.append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        _ = try log.flush(now: 0)
+        #expect(logs.mayTrust(log, from: 3), "as the last process has left them")
+        try logs.checkpoint()
+        #expect(logs.mayTrust(log, from: 2) && !logs.mayTrust(log, from: 3))
+        log.expectedEnd.store(0, ordering: .relaxed)
+        try logs.checkpoint()
+        #expect(!logs.mayTrust(log, from: 0))
+        let noted = try storage.readWhole("recovery-point-offset-checkpoint").flatMap(CheckpointText.decodeOffsets)
+        #expect(noted == [name(0): 0])
+        log.expectedEnd.store(.max, ordering: .relaxed)
+        storage.refuse(["replication-offset-checkpoint"])
+        #expect(throws: StorageError.self) { try logs.checkpoint() }
+        #expect(logs.mayTrust(log, from: 0))
+    }
+
     @Test func `logs without records have no lines in the checkpoints, which do not pass for lost`() throws {
         let logs = try open()
         func noted(_ file: String) throws -> [TopicPartition: Offset]? {

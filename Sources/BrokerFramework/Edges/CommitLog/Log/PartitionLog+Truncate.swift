@@ -9,10 +9,11 @@ extension PartitionLog {
     /// `recovery-point-offset-checkpoint` before it appends again: what is appended is not durable, though it may lie
     /// below the point that the checkpoint has.
     ///
+    /// - Parameter onceLight: is called if all that is left is to wait for the disk, with little memory.
     /// - Returns: the log's new end; nothing happens if it ends at or before `offset`.
     /// - Throws: the log is as it was then, or offline.
     @discardableResult
-    package func truncate(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
+    package func truncate(to offset: Offset, now: Timestamp, onceLight: () -> Void = {}) throws(LogError) -> Offset {
         try writer.withLock { _ throws(LogError) in
             let (end, first) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
@@ -20,10 +21,11 @@ extension PartitionLog {
             }
             if offset >= end { return end }
             if offset < first || offset < logStartOffset {
+                onceLight()
                 try restart(at: offset, now: now)
                 return offset
             }
-            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now) }
+            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now, onceLight) }
         }
     }
 
@@ -93,7 +95,7 @@ extension PartitionLog {
 
     // MARK: Cutting
 
-    private func cut(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
+    private func cut(to offset: Offset, now: Timestamp, _ onceLight: () -> Void) throws(LogError) -> Offset {
         let (index, bases) = state.withLock { state in
             (state.segmentIndex(for: offset), state.segments.map(\.baseOffset))
         }
@@ -109,6 +111,7 @@ extension PartitionLog {
         let end = segment.nextOffset
         let producers = try replay(upTo: end, tail: segment, now: now)
         let stale = try storedSnapshots().filter { $0 > end }
+        if producers.entryCount < 1000 { onceLight() }
 
         state.withLock { $0.isExchanging = true }
         defer { state.withLock { $0.isExchanging = false } }

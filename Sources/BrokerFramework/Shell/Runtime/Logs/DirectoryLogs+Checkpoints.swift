@@ -49,6 +49,13 @@ extension DirectoryLogs {
         }
     }
 
+    /// Whether a start may take something of a log from `end` on for flushed. Waits for checkpoints that are being written.
+    func mayTrust(_ log: PartitionLog, from end: Offset) -> Bool {
+        checkpointing.withLock { _ in
+            state.withLock { $0.isHalfWritten || $0.recoveryPoints[log.partition] ?? .max > end }
+        }
+    }
+
     /// Notes the high watermarks alone, if any has moved. May block.
     func checkpointHighWatermarks() throws(StorageError) {
         try checkpointing.withLock { _ throws(StorageError) in
@@ -84,6 +91,7 @@ extension DirectoryLogs {
         // What was needed stays so when this fails, whoever asked.
         var isWritten = false
         defer { if wasNeeded, !isWritten { needCheckpoint() } }
+        defer { state.withLock { $0.isHalfWritten = !isWritten } }
         var recovery: [TopicPartition: Offset] = [:]
         var ends = recovery
         var cleaned = Dictionary(uniqueKeysWithValues: policies.map { ($0, recovery) })

@@ -4,6 +4,7 @@ package import BrokerModel
 package import BrokerPluginAPI
 internal import BrokerPrimitives
 package import BrokerWorld
+internal import Dispatch
 package import Logging
 internal import Synchronization
 
@@ -43,7 +44,8 @@ package final class DirectoryLogs: Sendable {
         /// For the checkpoint. It does not move on while there is a gap, which the next start must find again.
         var recoveryPoint: Offset {
             guard let log else { return facts.recoveryPoint }
-            return min(log.recoveryPoint, log.gap == nil ? .max : facts.recoveryPoint)
+            let expectedEnd = log.expectedEnd.load(ordering: .relaxed)
+            return min(log.recoveryPoint, expectedEnd, log.gap == nil ? .max : facts.recoveryPoint)
         }
     }
 
@@ -62,8 +64,9 @@ package final class DirectoryLogs: Sendable {
         var needsCheckpoint = false
         /// Whether a follower waits for the logs' starts to be on the disk.
         var areStartsAwaited = false
-        /// As the checkpoints that were written last have them.
+        /// As the checkpoints that were written last have them, and whether the file may have others by now.
         var recoveryPoints: [TopicPartition: Offset] = [:]
+        var isHalfWritten = false
         /// Of those that were last noted alone: it shows without a copy of them whether any has moved.
         var highWatermarkSum: Offset = 0
         /// The cluster's, if it is in this directory.
@@ -96,6 +99,8 @@ package final class DirectoryLogs: Sendable {
     let intakeRoom = Atomic(Int64.max)
     /// Of the logs that were opened since those were last limited for it.
     private let readProducerCount = Atomic(0)
+    /// For cuts while they read a log's producers again, or hold many: each takes a processor, and up to 60 MB.
+    let replays = DispatchSemaphore(value: 2)
     let state = UnfairMutex(State())
     /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last that was needed was begun.
     let checkpointing = Mutex(Int64.min)
@@ -328,7 +333,7 @@ package final class DirectoryLogs: Sendable {
     /// A flood takes thrice as much: what is forgotten leaves holes, and snapshots that wait have copies.
     var producerLimit: Int { Machine.usableByteCount / (storage == nil ? 12 : 48) / producerStateByteCount }
 
-    /// A log that was just opened may have read again those that were forgotten, and thousands may be opened in a row. May block.
+    /// A log that was just opened or cut may have read again those that were forgotten, and thousands may be opened in a row. May block.
     func countProducers(of log: PartitionLog) {
         guard readProducerCount.add(log.producerCount, ordering: .relaxed).newValue > producerLimit / 4 else { return }
         readProducerCount.store(0, ordering: .relaxed)
@@ -373,6 +378,7 @@ package final class DirectoryLogs: Sendable {
             guard let entry = state.entries[log.partition], entry.log === log else { return }
             state.entries[log.partition]?.cleaned = entry.cleaned.mapValues { min($0, end) }
         }
+        countProducers(of: log)
     }
 
     /// Forgets how far policies have judged a topic's logs, except for these, which have not changed. The checkpoints do not know

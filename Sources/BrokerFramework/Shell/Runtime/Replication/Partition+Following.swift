@@ -5,6 +5,7 @@ import BrokerModel
 import BrokerReplication
 import BrokerWire
 import BrokerWorld
+import Dispatch
 import NIOCore
 import Synchronization
 
@@ -195,11 +196,16 @@ extension Partition {
         }
     }
 
+    /// From where on the leader's log is not like this one, as far as that answer tells.
+    func start(of diverging: FetchResponse.EpochEndOffset) -> Offset {
+        min(diverging.endOffset, log.endOffset(for: diverging.epoch).endOffset)
+    }
+
     /// Sets aside what was committed and is about to be cut: the leader may have been elected while this disk was missing. May block.
     ///
     /// - Returns: how far that went; nil if there is nothing of the kind, or the topic has chosen to lose it.
     func keepCommitted(beyond diverging: FetchResponse.EpochEndOffset, askedAt asked: FollowedEnd) -> Offset? {
-        let (start, end) = (min(diverging.endOffset, log.endOffset(for: diverging.epoch).endOffset), highWatermark)
+        let (start, end) = (start(of: diverging), highWatermark)
         guard start < end, logs.threads == nil, !settings.config.allowsUncleanElection else { return nil }
         // The checkpoint of the high watermark may be behind.
         return log.setAside(start..<max(end, log.logEndOffset)) { followedEnd?.leaderEpoch == asked.leaderEpoch }
@@ -207,8 +213,11 @@ extension Partition {
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.
     func cut(epoch: LeaderEpoch, end: Offset, askedAt asked: FollowedEnd) throws(LogError) {
-        // The controller's thread waits for the rest, should the leader change again.
         try log.prepareCut()
+        logs.replays.wait()
+        let turn = TurnsByName.Turn { [logs] in logs.replays.signal() }
+        defer { turn.end() }
+        // The controller's thread waits for the rest, should the leader change again.
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let own = log.endOffset(for: epoch)
             let committed = log.highWatermark
@@ -221,7 +230,7 @@ extension Partition {
             guard let cut else { return }
             // The leader may have let go of the tombstones and markers among those, and they end records that would stay.
             let beginsAgain = cut < committed && !isCountedOn && settings.plugins.rewritesRecords
-            try truncate(to: beginsAgain ? 0 : cut)
+            try truncate(to: beginsAgain ? 0 : cut, onceLight: turn.end)
             if beginsAgain { state.withLock { $0.isNewCopy = true } }
             // Where there was nothing to cut, the same question would get the same answer for ever.
             let isStuck = log.logEndOffset == asked.log.offset
@@ -239,20 +248,21 @@ extension Partition {
         }
     }
 
-    private func truncate(to offset: Offset) throws(LogError) {
+    private func truncate(to offset: Offset, onceLight: () -> Void = {}) throws(LogError) {
         let (trusted, committed) = (log.recoveryPoint, log.highWatermark)
         // What it knows of producers from below its start may be ended by a marker that no leader has any more.
         if offset == log.logStartOffset, offset < log.logEndOffset, settings.plugins.rewritesRecords {
+            onceLight()
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
         }
         // The batch that holds the offset goes as a whole.
-        let end = try log.truncate(to: offset, now: world.wallTime())
+        let end = try log.truncate(to: offset, now: world.wallTime(), onceLight: onceLight)
         tell { $0.truncated(to: end) }
         logs.truncated(log, to: end)
         // What is appended from now on is not durable, though it may lie below the point that the checkpoint has. What fails is
         // tried again each second.
         logs.needCheckpoint()
-        guard end <= log.recoveryPoint || end < committed else { return }
+        guard end < committed || end <= log.recoveryPoint && logs.mayTrust(log, from: end) else { return }
         do { try logs.checkpointIfNeeded() } catch { state.withLock { $0.trustedEnd = max($0.trustedEnd, trusted) } }
     }
 

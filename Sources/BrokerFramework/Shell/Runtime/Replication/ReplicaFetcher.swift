@@ -328,7 +328,9 @@ final class ReplicaFetcher: Sendable {
         switch answer.data.errorCode {
         case _ where answer.needsStart: backOff(partition.key, mayLast: true)
         case .none where answer.data.divergingEpoch != .init():
-            cutAside(partition) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
+            let diverging = answer.data.divergingEpoch
+            let end = partition.log.gap == nil ? max(partition.start(of: diverging), partition.highWatermark) : nil
+            cutAside(partition, at: end) { [self] () throws(LogError) in
                 let committed = partition.highWatermark
                 let kept = partition.keepCommitted(beyond: diverging, askedAt: asked)
                 if asked.hasGap {
@@ -387,8 +389,11 @@ final class ReplicaFetcher: Sendable {
     }
 
     /// Each cut waits for the disk, and an election brings thousands: the other partitions are copied meanwhile, and topics take turns.
+    ///
+    /// - Parameter end: where a log without a gap is cut. Producers may wait for those, which go on together.
     private func cutAside(
-        _ partition: Partition, holding byteCount: Int = 0, _ cut: @escaping @Sendable () throws(LogError) -> Void
+        _ partition: Partition, at end: Offset? = nil, holding byteCount: Int = 0,
+        _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
         let isFree = state.withLock { state in
             guard !state.aside.contains(partition.key) else { return false }
@@ -397,20 +402,21 @@ final class ReplicaFetcher: Sendable {
             return true
         }
         guard isFree else { return }
+        partition.log.expectedEnd.store(end ?? .max, ordering: .relaxed)
         let work: TurnsByName.Work = { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, error, byteCount)
             }
+            // Also if it was not cut after all.
+            if partition.log.expectedEnd.exchange(.max, ordering: .relaxed) < .max { partition.logs.needCheckpoint() }
             state.withLock { state in
                 state.set([partition.key], aside: false)
                 state.cuttingByteCount -= byteCount
             }
             begin()
         }
-        // Appends keep a processor busy, and gain nothing by many threads.
-        let threads = surroundings.threads
-        cuts.hand(work, of: partition.topic.topic) {
-            byteCount > 0 ? threads.copying.runLong($0) : threads.cutting.run($0)
+        cuts.hand(work, of: partition.topic.topic) { [threads = surroundings.threads] in
+            if end == nil { threads.copying.runLong($0) } else { threads.cutting.run($0) }
         }
     }
 
