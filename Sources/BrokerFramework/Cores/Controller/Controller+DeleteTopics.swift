@@ -11,8 +11,7 @@ extension Controller {
     > {
         func may(_ operation: AclOperation, _ name: String) -> Bool { context.rights.allows(.topic(operation, name)) }
         var decision = Decision(reply: DeleteTopicsResponse())
-        let named = request.topicNames.map { (name: Optional($0), id: TopicID.zero) }
-        let wanted = context.version >= 6 ? request.topics.map { (name: $0.name, id: $0.topicID) } : named
+        let wanted = request.wanted.map { (name: $0.name, id: $0.topicID) }
         let found = wanted.compactMap { try? find(name: $0.name, id: $0.id) }
         let repeated = found.filter { may(.delete, $0.name) }.map(\.id).repeated
         var told: Set<TopicID> = []
@@ -64,11 +63,13 @@ extension Controller {
         }
         return topic
     }
-
 }
 
 extension DeleteTopicsRequest: ControllerRequest {
     package static var strictQuotaVersion: Int16? { 5 }
+
+    /// The same in all versions.
+    fileprivate var wanted: [DeleteTopicState] { topicNames.map { DeleteTopicState(name: $0) } + topics }
 
     package var excess: KafkaError? {
         let most = Controller.maximumPartitionsPerRequest
@@ -77,7 +78,7 @@ extension DeleteTopicsRequest: ControllerRequest {
     }
 
     package func actions(in image: MetadataImage) -> [AuthorizableAction] {
-        let names = topicNames + topics.compactMap { $0.name ?? image.topics[$0.topicID]?.name }
+        let names = wanted.compactMap { $0.name ?? image.topics[$0.topicID]?.name }
         return names.flatMap { [.topic(.delete, $0), .topic(.describe, $0)] }
     }
 
@@ -86,8 +87,7 @@ extension DeleteTopicsRequest: ControllerRequest {
     }
 
     package func response(to error: KafkaError, version: Int16) -> DeleteTopicsResponse {
-        let wanted = topicNames.map { DeleteTopicState(name: $0) } + topics
-        return DeleteTopicsResponse(
+        DeleteTopicsResponse(
             responses: wanted.map {
                 .init(name: $0.name, topicID: $0.topicID, errorCode: error.code, errorMessage: error.message)
             })
