@@ -51,9 +51,7 @@ extension Controller {
         _ wanted: CreatePartitionsRequest.CreatePartitionsTopic, placement: inout ReplicaPlacement,
         generator: inout some RandomNumberGenerator
     ) throws(KafkaError) -> [MetadataRecord] {
-        guard let topic = image.topics[wanted.name] else {
-            throw KafkaError(.unknownTopicOrPartition, "This server does not host this topic-partition.")
-        }
+        let topic = try find(name: wanted.name)
         guard !TopicName.isInternal(topic.name) else {
             throw KafkaError(
                 .invalidPartitions,

@@ -47,7 +47,7 @@ extension Controller {
         return decision
     }
 
-    private func find(name: String?, id: TopicID) throws(KafkaError) -> TopicImage {
+    func find(name: String?, id: TopicID = .zero) throws(KafkaError) -> TopicImage {
         if let name {
             guard id == .zero else {
                 throw KafkaError(.invalidRequest, "Name a topic by its name or by its id, not by both.")
