@@ -233,7 +233,7 @@ extension Controller {
         }
     }
 
-    private func conflict(_ next: [String: String], of resource: ConfigResource) -> String? {
+    func conflict(_ next: [String: String], of resource: ConfigResource) -> String? {
         switch resource.kind {
         case .topic:
             TopicConfig.conflict(

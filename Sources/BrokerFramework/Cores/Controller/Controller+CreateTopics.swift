@@ -108,12 +108,7 @@ extension Controller {
             if let problem = key.problem(with: value) { throw KafkaError(.invalidConfig, problem) }
         }
         let configs = Self.configs(of: topic)
-        if let conflict = TopicConfig.conflict(
-            changed: configs.keys.filter { configs[$0] != topicDefault($0) }, schemas: settings.config.schemas,
-            { configs[$0] ?? topicDefault($0) })
-        {
-            throw KafkaError(.invalidConfig, conflict)
-        }
+        if let conflict = conflict(configs, of: .topic(topic.name)) { throw KafkaError(.invalidConfig, conflict) }
         if let problem = configs[PluginKind.storage.prefix].flatMap(settings.storageProblem) {
             throw KafkaError(.invalidConfig, problem)
         }
