@@ -2,8 +2,6 @@ package import BrokerPluginAPI
 package import BrokerPrimitives
 
 extension ConfigResource {
-    package init(wire type: Int8, _ name: String) { self.init(Kind(rawValue: type) ?? .unknown, name) }
-
     /// What must be allowed for `operation` on the configs of this resource.
     package func action(_ operation: AclOperation) -> AuthorizableAction {
         switch kind {

@@ -18,6 +18,8 @@ public struct ConfigResource: Sendable, Hashable {
         self.name = name
     }
 
+    package init(wire type: Int8, _ name: String) { self.init(Kind(rawValue: type) ?? .unknown, name) }
+
     public static func topic(_ name: String) -> ConfigResource { ConfigResource(.topic, name) }
     public static func broker(_ id: NodeID) -> ConfigResource { ConfigResource(.broker, "\(id)") }
     /// The dynamic defaults of all brokers.

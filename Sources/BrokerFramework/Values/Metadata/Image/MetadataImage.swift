@@ -134,8 +134,7 @@ public struct MetadataImage: Sendable {
     }
 
     private mutating func apply(_ record: ConfigRecord, to delta: inout MetadataDelta) {
-        let resource = ConfigResource(
-            ConfigResource.Kind(rawValue: record.resourceType) ?? .unknown, record.resourceName)
+        let resource = ConfigResource(wire: record.resourceType, record.resourceName)
         func size(of value: String?) -> Int {
             value.map { resource.name.utf8.count + record.name.utf8.count + Self.byteCount(ofConfig: $0) } ?? 0
         }
