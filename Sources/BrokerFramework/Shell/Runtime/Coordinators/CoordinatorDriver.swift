@@ -303,7 +303,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         }
         for owner in followUp.paused {
             afterRest(of: slot, owner: owner) { [self] in
-                if let followUp = try? slot.resume(for: owner, at: now) { carryOut(followUp, slot, for: owner) }
+                let followUp = try? slot.ask(at: now) { shard, now in shard.resume(for: owner, at: now) }.1
+                if let followUp { carryOut(followUp, slot, for: owner) }
             }
         }
         if let (end, owner) = followUp.awaited {

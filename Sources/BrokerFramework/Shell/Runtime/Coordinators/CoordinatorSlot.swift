@@ -176,15 +176,6 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
     }
 
-    func resume(for owner: String, at now: CoordinatorTime) throws(KafkaError) -> FollowUp {
-        try state.withLock { state throws(KafkaError) in
-            try checkPhase()
-            defer { state.shard.memory.owner = "" }
-            state.shard.resume(for: owner, at: now)
-            return carryOut(&state, now)
-        }
-    }
-
     /// The log is committed below `end`, or `failure` keeps it from that.
     func committed(below end: Offset, _ failure: ErrorCode?, at now: CoordinatorTime) -> FollowUp {
         // A flush has failed, and the next may not.
