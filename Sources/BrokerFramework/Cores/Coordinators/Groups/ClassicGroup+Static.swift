@@ -13,19 +13,13 @@ extension ClassicGroup {
         context.cancel(.member(oldID), of: id)
         park(join, at: memberID, &context)
         if let member = members[memberID] { keepAlive(member, &context) }
-        switch state {
-        case .stable:
-            // If all would agree on the same way of assigning again, nothing has to be assigned anew.
-            // Kafka leaves it at that also if the member has other topics now, which nobody then reads.
-            guard electedProtocol() == protocolName, !isSubscriptionChanged(from: previous, to: memberID) else {
-                return prepareRebalanceOrCompleteJoin(&context)
-            }
-            context.write([record()], for: .replacement(group: id, memberID: memberID, previous: previous, join.parked))
-        case .completingRebalance:
-            // The leader may be assigning for the old id.
-            prepareRebalance(&context)
-        case .preparingRebalance, .empty: completeJoinIfAllAreThere(&context)
+        // A leader may be assigning for the old id. In a stable group nothing has to be assigned anew if all would agree on the same
+        // way of assigning again. Kafka leaves it at that also if the member has other topics now, which nobody then reads.
+        guard state == .stable, electedProtocol() == protocolName, !isSubscriptionChanged(from: previous, to: memberID)
+        else {
+            return prepareRebalanceOrCompleteJoin(&context)
         }
+        context.write([record()], for: .replacement(group: id, memberID: memberID, previous: previous, join.parked))
     }
 
     private func isSubscriptionChanged(from previous: ClassicMember, to memberID: String) -> Bool {
