@@ -211,9 +211,7 @@ extension ConsumerGroup {
                     throw KafkaError(
                         .groupMaxSizeReached, "The group has \(maximumSize) members, and may have no more.")
                 }
-                var new = ConsumerMember(id: id)
-                new.instanceID = request.instanceID
-                return new
+                return ConsumerMember(id: id, instanceID: request.instanceID)
             }
             try known.check(request.memberEpoch, owned: heartbeat.owned)
             return known

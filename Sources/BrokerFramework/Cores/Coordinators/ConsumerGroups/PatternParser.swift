@@ -209,11 +209,9 @@ struct PatternParser {
     // MARK: Classes
 
     private mutating func characterClass() throws(KafkaError) -> CharacterClass {
-        var found = CharacterClass()
-        found.isInverted = take("^")
-        var isFirst = true
-        while let character = next, character != "]" || isFirst {
-            isFirst = false
+        var found = CharacterClass(isInverted: take("^"))
+        let begun = position
+        while let character = next, character != "]" || position == begun {
             if take("[:") {
                 found.add(try named())
                 continue
