@@ -92,11 +92,7 @@ package struct FrameAccumulator {
     private func isAllowed(_ length: Int32) -> Bool { length >= 0 && Int(length) <= maximumFrameByteCount }
 
     /// Moves the beginning of a frame into a buffer of its own, so that it does not keep what was read before alive.
-    private mutating func setAside() -> Step {
-        guard unread.readableBytes > 0 else { return .needsMore }
-        partial = ByteBuffer()
-        return gather()
-    }
+    private mutating func setAside() -> Step { unread.readableBytes > 0 ? gather() : .needsMore }
 
     /// Moves what was read into the partial frame until that has `count` bytes.
     private mutating func take(upTo count: Int) {
