@@ -195,14 +195,12 @@ package enum EditDistance {
         for (i, character) in left.enumerated() {
             var diagonal = row[0]
             row[0] = i + 1
-            var least = i + 1
             for (j, other) in right.enumerated() {
                 let substituted = diagonal + (character == other ? 0 : 1)
                 diagonal = row[j + 1]
                 row[j + 1] = min(substituted, row[j] + 1, row[j + 1] + 1)
-                least = min(least, row[j + 1])
             }
-            if least > limit { return nil }
+            if row.allSatisfy({ $0 > limit }) { return nil }
         }
         return row[right.count] <= limit ? row[right.count] : nil
     }
