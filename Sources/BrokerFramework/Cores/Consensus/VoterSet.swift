@@ -37,9 +37,8 @@ package struct VoterSet: Hashable, Sendable {
 
     /// Keeps the first of several voters with the same id.
     package init(_ voters: [Voter]) {
-        var distinct: [Voter] = []
-        for voter in voters where !distinct.contains(where: { $0.key.id == voter.key.id }) { distinct.append(voter) }
-        self.voters = distinct.sorted { $0.key.id < $1.key.id }
+        let distinct = Dictionary(voters.map { ($0.key.id, $0) }) { first, _ in first }
+        self.voters = distinct.values.sorted { $0.key.id < $1.key.id }
     }
 
     package var count: Int { voters.count }

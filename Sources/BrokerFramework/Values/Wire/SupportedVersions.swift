@@ -3,11 +3,8 @@ public struct SupportedVersions: Sendable, Equatable {
     private let ranges: [Int16: ClosedRange<Int16>]
 
     package init(_ keys: [ApiVersionsResponse.ApiVersion]) {
-        var ranges: [Int16: ClosedRange<Int16>] = [:]
-        for key in keys where key.minVersion <= key.maxVersion {
-            ranges[key.apiKey] = key.minVersion...key.maxVersion
-        }
-        self.ranges = ranges
+        let offered = keys.filter { $0.minVersion <= $0.maxVersion }
+        ranges = Dictionary(offered.map { ($0.apiKey, $0.minVersion...$0.maxVersion) }) { _, last in last }
     }
 
     /// The broker's range; nil if it does not have the API.
