@@ -9,7 +9,7 @@ package import Synchronization
 /// request is answered.
 package final class OutboundConnection: Sendable {
     /// `host:port`.
-    package let address: String
+    package var address: String { link.address }
     /// What the other side said it can do.
     package let versions: SupportedVersions
 
@@ -18,7 +18,6 @@ package final class OutboundConnection: Sendable {
     package let isLoggingIn = Atomic(false)
 
     private init(_ link: OutboundLink, _ versions: SupportedVersions) {
-        address = link.address
         self.versions = versions
         self.link = link
     }
