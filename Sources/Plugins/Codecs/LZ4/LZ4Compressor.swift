@@ -37,8 +37,7 @@ final class LZ4Compressor: CodecContext, @unchecked Sendable {
         let bound = LZ4F_compressFrameBound(input.count, &preferences)
         try output.appendCompressed(bound: bound) { room throws(CodecError) in
             guard let target = room.baseAddress else { return 0 }
-            var written = 0
-            written += try checked(LZ4F_compressBegin(context, target, room.count, &preferences))
+            var written = try checked(LZ4F_compressBegin(context, target, room.count, &preferences))
             if let source = input.baseAddress, input.count > 0 {
                 written += try checked(
                     LZ4F_compressUpdate(context, target + written, room.count - written, source, input.count, nil))

@@ -68,10 +68,9 @@ public enum CodecError: Error, Hashable, Sendable, CustomStringConvertible {
 
     public var description: String {
         switch self {
-        case .malformed(let reason): reason
+        case .malformed(let reason), .failed(let reason): reason
         case .tooLarge(let limit): "it decompresses to more than \(limit) bytes"
         case .unsupportedLevel(let level): "there is no level \(level)"
-        case .failed(let reason): reason
         }
     }
 }
