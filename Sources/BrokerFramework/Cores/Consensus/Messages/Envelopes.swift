@@ -26,10 +26,8 @@ package enum RaftResponse: Hashable, Sendable {
 }
 
 /// Joins a request we sent to its answer. Unique in one life of a replica; answers to an earlier life must not be handed in.
-package struct CorrelationID: Hashable, Sendable, Comparable {
+package struct CorrelationID: Hashable, Sendable {
     package let value: UInt64
-
-    package static func < (left: CorrelationID, right: CorrelationID) -> Bool { left.value < right.value }
 }
 
 /// The driver's name for a request it was sent; answered by exactly one ``Effect/reply(_:_:)``, unless the replica stops first.
