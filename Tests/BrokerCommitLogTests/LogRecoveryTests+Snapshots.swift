@@ -97,4 +97,13 @@ extension LogRecoveryTests {
         try storage.remove(path(2, .snapshot))
         #expect(try reopen(clean: false, recoveryPoint: 3).lastStableOffset(highWatermark: 3) == 3)
     }
+
+    @Test(arguments: [(3, true), (2000, false)])
+    func `a cut says that it is light only if it finds few producers`(count: Int64, isLight: Bool) throws {
+        let log = try open(storage)
+        for id in 0..<count { try log.append(batch(producer: id, producerEpoch: 0, sequence: 0)) }
+        var wasSaid = false
+        try log.truncate(to: log.logEndOffset - 1, now: 0) { wasSaid = true }
+        #expect(wasSaid == isLight)
+    }
 }

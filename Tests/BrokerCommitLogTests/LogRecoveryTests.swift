@@ -363,15 +363,6 @@ struct LogRecoveryTests {
         #expect(log.lastStableOffset(highWatermark: 31) == 31)
     }
 
-    @Test(arguments: [(3, true), (2000, false)])
-    func `a cut says that it is light only if it finds few producers`(count: Int64, isLight: Bool) throws {
-        let log = try open(storage)
-        for id in 0..<count { try log.append(batch(producer: id, producerEpoch: 0, sequence: 0)) }
-        var wasSaid = false
-        try log.truncate(to: log.logEndOffset - 1, now: 0) { wasSaid = true }
-        #expect(wasSaid == isLight)
-    }
-
     @Test func `K: the segments of a log that ends below its start are set aside`() throws {
         _ = try written()
         let crashed = storage.reopened()

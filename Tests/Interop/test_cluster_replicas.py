@@ -1154,3 +1154,16 @@ def test_an_election_waits_for_a_replica_whose_node_runs_and_says_so(cluster):
     assert leader(cluster, topic)[0] == -1
     recovering.kill()
     assert end(cluster, topic, {1, 2}) == 1
+
+
+def test_a_drain_makes_do_without_a_broker_that_is_given_up_while_it_waits(executable):
+    nodes = {node.node: node for node in under_one_controller(executable, 2, 3, more="broker.session.timeout.ms=4000\n")}
+    try:
+        start_together(nodes.values())
+        nodes[3].freeze()
+        create({node: nodes[node] for node in (1, 2)}, [2], {"min.insync.replicas": 1})
+        [plan] = CommandLine(executable, nodes[1]).rows("cluster", "drain", 2, "--dry-run", "--timeout", 60)
+        assert [change["after"] for change in plan["changes"]] == [[1]]
+    finally:
+        for node in reversed(nodes.values()):
+            node.discard()

@@ -27,8 +27,7 @@ struct DrainCommand: ClientCommand {
         try await connection.withAdmin(isStream: true) { admin in
             let desk = ReassignmentDesk(admin: admin)
             let known = try await admin.describeCluster()
-            let others = known.liveBrokers.map(\.id).filter { !nodes.contains($0) }
-            guard !others.isEmpty else {
+            guard known.liveBrokers.contains(where: { !nodes.contains($0.id) }) else {
                 throw CommandFailure(
                     "Nobody could take what broker \(nodes.text) has.", advice: "Start another broker first.")
             }
@@ -41,7 +40,7 @@ struct DrainCommand: ClientCommand {
                 }
                 held.formUnion(own)
             }
-            var plan = try await desk.plan(draining: nodes, brokers: others)
+            var plan = try await desk.plan(draining: nodes)
             if dryRun || !plan.changes.isEmpty { ReassignmentDesk.show(plan, output) }
             if dryRun { return }
             while true {
@@ -51,7 +50,7 @@ struct DrainCommand: ClientCommand {
                     !Set(nodes).isDisjoint(with: $1.replicas)
                 }
                 if held.isEmpty { break }
-                plan = try await desk.plan(draining: nodes, brokers: others)
+                plan = try await desk.plan(draining: nodes)
                 ReassignmentDesk.show(plan, output)
             }
             for node in Set(nodes).sorted() { try await release(node, voters.first { $0.id == node }, admin) }

@@ -7,10 +7,10 @@ internal import BrokerPrimitives
 struct ReassignmentDesk {
     let admin: AdminClient
 
-    /// - Parameter brokers: nil for all that are there.
+    /// - Parameter brokers: nil for all that are there now and stay.
     /// - Parameter leaving: the brokers that it is about: what others have that are away stays with them. None to even out the load.
     func plan(
-        topics: [String] = [], draining leaving: [NodeID] = [], brokers: [NodeID]?, replicationFactor: Int? = nil
+        topics: [String] = [], draining leaving: [NodeID] = [], brokers: [NodeID]? = nil, replicationFactor: Int? = nil
     ) async throws -> ReassignmentPlan {
         let balances = leaving.isEmpty
         // A partition on its way has its old replicas and its new ones; those count that it will keep.
@@ -23,7 +23,7 @@ struct ReassignmentDesk {
         if topics.isEmpty { chosen = try await admin.listTopics(includingInternal: true) }
         // An intake goes where its topic's partitions are, whatever a plan says.
         if balances { chosen.removeAll { TopicName.isIntake($0.name) } }
-        let live = try await admin.describeCluster().liveBrokers
+        let live = try await admin.describeCluster().liveBrokers.filter { !leaving.contains($0.id) }
         try CommandFailure.check(brokers ?? [], among: live.map(\.id))
         let sizes = try await sizes()
         func mayMove(_ partition: PartitionMetadata) -> Bool {

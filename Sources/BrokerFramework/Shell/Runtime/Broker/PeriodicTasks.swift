@@ -1,6 +1,7 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
 import Logging
@@ -191,6 +192,8 @@ final class PeriodicTasks: Sendable {
                 try data.cleaner.clean(partition, looksAtRecords: looksAtRecords)
                 partition.log.removeExpiredProducers(now: world.wallTime())
                 partition.log.dropIndexes()
+            } catch LogError.offline(let error) where error.code == .notFound && partition.log.failure == nil {
+                // A cut has taken a segment from under it.
             } catch { cleaningFailed(partition.topic, error) }
         }
     }
