@@ -98,12 +98,13 @@ extension LogRecoveryTests {
         #expect(try reopen(clean: false, recoveryPoint: 3).lastStableOffset(highWatermark: 3) == 3)
     }
 
-    @Test(arguments: [(3, true), (2000, false)])
-    func `a cut says that it is light only if it finds few producers`(count: Int64, isLight: Bool) throws {
+    @Test(arguments: [(0, 2), (3, 0)])
+    func `a cut tells once how many producers it holds`(start: Offset, count: Int) throws {
         let log = try open(storage)
-        for id in 0..<count { try log.append(batch(producer: id, producerEpoch: 0, sequence: 0)) }
-        var wasSaid = false
-        try log.truncate(to: log.logEndOffset - 1, now: 0) { wasSaid = true }
-        #expect(wasSaid == isLight)
+        for id in 0..<3 as Range<Int64> { try log.append(batch(1, producer: id, producerEpoch: 0, sequence: 0)) }
+        try log.advanceLogStart(to: start)
+        var told: [Int] = []
+        try log.truncate(to: 2, now: 0) { told.append($0) }
+        #expect(told == [count])
     }
 }

@@ -10,7 +10,7 @@ package final class TurnsByName: Sendable {
         private let handOn: Work
         private let hasEnded = Atomic(false)
 
-        package init(handOn: @escaping Work) { self.handOn = handOn }
+        fileprivate init(handOn: @escaping Work) { self.handOn = handOn }
 
         deinit { end() }
 

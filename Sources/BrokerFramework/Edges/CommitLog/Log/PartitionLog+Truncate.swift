@@ -9,11 +9,13 @@ extension PartitionLog {
     /// `recovery-point-offset-checkpoint` before it appends again: what is appended is not durable, though it may lie
     /// below the point that the checkpoint has.
     ///
-    /// - Parameter onceLight: is called if all that is left is to wait for the disk, with little memory.
+    /// - Parameter onceRead: is told, once at most, how many producers were found, when all that is left is to wait for the disk.
     /// - Returns: the log's new end; nothing happens if it ends at or before `offset`.
     /// - Throws: the log is as it was then, or offline.
     @discardableResult
-    package func truncate(to offset: Offset, now: Timestamp, onceLight: () -> Void = {}) throws(LogError) -> Offset {
+    package func truncate(to offset: Offset, now: Timestamp, onceRead: (Int) -> Void = { _ in }) throws(LogError)
+        -> Offset
+    {
         try writer.withLock { _ throws(LogError) in
             let (end, first) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
@@ -21,11 +23,11 @@ extension PartitionLog {
             }
             if offset >= end { return end }
             if offset < first || offset < logStartOffset {
-                onceLight()
+                onceRead(0)
                 try restart(at: offset, now: now)
                 return offset
             }
-            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now, onceLight) }
+            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now, onceRead) }
         }
     }
 
@@ -95,7 +97,7 @@ extension PartitionLog {
 
     // MARK: Cutting
 
-    private func cut(to offset: Offset, now: Timestamp, _ onceLight: () -> Void) throws(LogError) -> Offset {
+    private func cut(to offset: Offset, now: Timestamp, _ onceRead: (Int) -> Void) throws(LogError) -> Offset {
         let (index, bases) = state.withLock { state in
             (state.segmentIndex(for: offset), state.segments.map(\.baseOffset))
         }
@@ -111,7 +113,7 @@ extension PartitionLog {
         let end = segment.nextOffset
         let producers = try replay(upTo: end, tail: segment, now: now)
         let stale = try storedSnapshots().filter { $0 > end }
-        if producers.entryCount < 1000 { onceLight() }
+        onceRead(producers.entryCount)
 
         state.withLock { $0.isExchanging = true }
         defer { state.withLock { $0.isExchanging = false } }
