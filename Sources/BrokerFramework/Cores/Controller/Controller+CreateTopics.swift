@@ -161,10 +161,9 @@ extension Controller {
             configSource: effective.source.rawValue, isSensitive: isSensitive)
     }
 
-    func topicDefault(_ name: String) -> String? {
-        settings.config.schemas.topic[name].flatMap { definition in
-            ConfigValue.of(definition, set: [:], by: .topic, image: image, config: settings.config).value
-        }
+    var topicDefault: ConfigLookup {
+        // No topic has this name.
+        settings.config.topicLookup("", image: image)
     }
 
     /// How many partitions a topic asks for; 0 if what it asks for makes no sense.

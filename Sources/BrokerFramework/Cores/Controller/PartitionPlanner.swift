@@ -38,7 +38,7 @@ struct PartitionPlanner {
         (suspects, running) = (controller.suspects, controller.running)
         live = Set(image.liveBrokers.map(\.id))
         usesEligibleLeaders = controller.usesEligibleLeaders
-        standard = controller.settings.config.topicLookup("", image: image)
+        standard = controller.topicDefault
     }
 
     /// The record that `edit` and all that follows from it come to; nil if that changes nothing.

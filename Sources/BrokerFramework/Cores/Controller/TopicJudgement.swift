@@ -50,8 +50,7 @@ extension Controller {
 
     /// What topics have that set nothing. The changes that a judge gets lack them: a request may have thousands.
     package var topicDefaults: [String: String] {
-        // No topic has this name.
-        let lookup = settings.config.topicLookup("", image: image)
+        let lookup = topicDefault
         return settings.config.schemas.topic.definitions.reduce(into: [:]) { $0[$1.name] = lookup($1.name) }
     }
 }
