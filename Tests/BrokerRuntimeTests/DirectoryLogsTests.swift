@@ -194,24 +194,24 @@ struct DirectoryLogsTests {
         #expect(try [writtenCount(), writtenCount(), writtenCount()] == [1, 1, 0])
     }
 
-    @Test func `checkpoints tell a cut beforehand, and are not relied on when they have failed half way`() throws {
+    @Test func `checkpoints tell a cut beforehand, until it has come or is called off`() throws {
         let logs = try open()
-        let log = try log(logs, 0)
+        func noted() throws -> Offset? {
+            try storage.readWhole("recovery-point-offset-checkpoint").flatMap(CheckpointText.decodeOffsets)?[name(0)]
+        }
         var batch = producerBatch(3).build()
-        _ = try log.append(&batch, leaderEpoch: 0, origin: .client, now: 0)
-        _ = try log.flush(now: 0)
-        #expect(logs.mayTrust(log, from: 3), "as the last process has left them")
-        try logs.checkpoint()
-        #expect(logs.mayTrust(log, from: 2) && !logs.mayTrust(log, from: 3))
-        log.expectedEnd.store(0, ordering: .relaxed)
-        try logs.checkpoint()
-        #expect(!logs.mayTrust(log, from: 0))
-        let noted = try storage.readWhole("recovery-point-offset-checkpoint").flatMap(CheckpointText.decodeOffsets)
-        #expect(noted == [name(0): 0])
-        log.expectedEnd.store(.max, ordering: .relaxed)
-        storage.refuse(["replication-offset-checkpoint"])
+        _ = try log(logs, 0).append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        _ = try log(logs, 0).flush(now: 0)
+        logs.expectCut(of: name(0), at: 2)
+        storage.refuse(["recovery-point-offset-checkpoint"])
         #expect(throws: StorageError.self) { try logs.checkpoint() }
-        #expect(logs.mayTrust(log, from: 0))
+        #expect(!logs.isCutNoted(of: name(0), at: 2))
+        storage.refuse([])
+        try logs.checkpoint()
+        #expect(try noted() == 2 && logs.isCutNoted(of: name(0), at: 2) && !logs.isCutNoted(of: name(0), at: 1))
+        logs.expectCut(of: name(0), at: nil)
+        try logs.checkpointIfNeeded()
+        #expect(try noted() == 3 && !logs.isCutNoted(of: name(0), at: 2))
     }
 
     @Test func `logs without records have no lines in the checkpoints, which do not pass for lost`() throws {

@@ -34,8 +34,6 @@ package final class PartitionLog: Sendable {
     private let committed = Atomic<Offset>(0)
     /// Where the log begins at least after a crash, as whoever writes the checkpoints has said.
     package let securedStart = Atomic<Offset>(0)
-    /// Where it is about to be cut. Checkpoints tell that beforehand, so that thousands of cuts need one between them.
-    package let expectedEnd = Atomic(Offset.max)
     private let gapOffset: Atomic<Offset>
     private let followedEpoch = Atomic<LeaderEpoch>(-1)
     /// Where it ended when it was opened.

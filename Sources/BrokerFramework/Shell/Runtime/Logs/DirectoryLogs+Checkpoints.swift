@@ -49,11 +49,19 @@ extension DirectoryLogs {
         }
     }
 
-    /// Whether a start may take something of a log from `end` on for flushed. Waits for checkpoints that are being written.
-    func mayTrust(_ log: PartitionLog, from end: Offset) -> Bool {
-        checkpointing.withLock { _ in
-            state.withLock { $0.isHalfWritten || $0.recoveryPoints[log.partition] ?? .max > end }
+    /// Has the checkpoints tell beforehand where a log is cut, so that thousands of cuts need one between them.
+    ///
+    /// - Parameter end: nil once it is cut, or will not be after all.
+    func expectCut(of partition: TopicPartition, at end: Offset?) {
+        state.withLock { state in
+            let former = exchange(&state.comingCuts[partition], with: end.map { ($0, false) })
+            if former != nil { state.needsCheckpoint = true }
         }
+    }
+
+    /// Whether no start takes anything of a log from `end` on for flushed, whatever is being written now.
+    func isCutNoted(of partition: TopicPartition, at end: Offset) -> Bool {
+        state.withLock { $0.comingCuts[partition] }.map { $0.isNoted && $0.end <= end } ?? false
     }
 
     /// Notes the high watermarks alone, if any has moved. May block.
@@ -82,16 +90,15 @@ extension DirectoryLogs {
     }
 
     func writeCheckpoints() throws(StorageError) {
-        let (entries, outdated, metadataLog, policies, wasNeeded) = state.withLock {
+        let (entries, outdated, metadataLog, policies, cuts, wasNeeded) = state.withLock {
             (
-                $0.entries, $0.outdated, $0.metadataLog, $0.checkpointedPolicies,
+                $0.entries, $0.outdated, $0.metadataLog, $0.checkpointedPolicies, $0.comingCuts,
                 exchange(&$0.needsCheckpoint, with: false)
             )
         }
         // What was needed stays so when this fails, whoever asked.
         var isWritten = false
         defer { if wasNeeded, !isWritten { needCheckpoint() } }
-        defer { state.withLock { $0.isHalfWritten = !isWritten } }
         var recovery: [TopicPartition: Offset] = [:]
         var ends = recovery
         var cleaned = Dictionary(uniqueKeysWithValues: policies.map { ($0, recovery) })
@@ -99,7 +106,7 @@ extension DirectoryLogs {
         recovery[MetadataLog.partition] =
             metadataLog.map { min($0.recoveryPoint, $0.highWatermark) } ?? opened.recoveryPoints[MetadataLog.partition]
         for (partition, entry) in entries where entry.isNoted {
-            recovery[partition] = entry.recoveryPoint
+            recovery[partition] = min(entry.recoveryPoint, cuts[partition]?.end ?? .max)
             ends[partition] = entry.committed
             for (policy, offset) in entry.cleaned where offset > 0 {
                 cleaned[policy, default: [:]][partition] = offset
@@ -115,6 +122,9 @@ extension DirectoryLogs {
         state.withLock { state in
             state.outdated.subtract(outdated)
             state.recoveryPoints = recovery
+            for (name, cut) in cuts where state.comingCuts[name]?.end == cut.end {
+                state.comingCuts[name]?.isNoted = true
+            }
             state.checkpointedPolicies = Set(cleaned.filter { !$0.value.isEmpty }.keys)
         }
     }

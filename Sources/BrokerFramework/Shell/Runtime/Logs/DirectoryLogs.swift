@@ -44,8 +44,7 @@ package final class DirectoryLogs: Sendable {
         /// For the checkpoint. It does not move on while there is a gap, which the next start must find again.
         var recoveryPoint: Offset {
             guard let log else { return facts.recoveryPoint }
-            let expectedEnd = log.expectedEnd.load(ordering: .relaxed)
-            return min(log.recoveryPoint, expectedEnd, log.gap == nil ? .max : facts.recoveryPoint)
+            return min(log.recoveryPoint, log.gap == nil ? .max : facts.recoveryPoint)
         }
     }
 
@@ -64,9 +63,10 @@ package final class DirectoryLogs: Sendable {
         var needsCheckpoint = false
         /// Whether a follower waits for the logs' starts to be on the disk.
         var areStartsAwaited = false
-        /// As the checkpoints that were written last have them, and whether the file may have others by now.
+        /// As the checkpoints that were written last have them.
         var recoveryPoints: [TopicPartition: Offset] = [:]
-        var isHalfWritten = false
+        /// Where logs are about to be cut, and whether the checkpoints tell that already.
+        var comingCuts: [TopicPartition: (end: Offset, isNoted: Bool)] = [:]
         /// Of those that were last noted alone: it shows without a copy of them whether any has moved.
         var highWatermarkSum: Offset = 0
         /// The cluster's, if it is in this directory.

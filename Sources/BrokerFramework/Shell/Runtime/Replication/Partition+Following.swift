@@ -269,7 +269,7 @@ extension Partition {
         // What is appended from now on is not durable, though it may lie below the point that the checkpoint has. What fails is
         // tried again each second.
         logs.needCheckpoint()
-        guard end < committed || end <= log.recoveryPoint && logs.mayTrust(log, from: end) else { return }
+        guard end < committed || end <= log.recoveryPoint && !logs.isCutNoted(of: topic, at: end) else { return }
         do { try logs.checkpointIfNeeded() } catch { state.withLock { $0.trustedEnd = max($0.trustedEnd, trusted) } }
     }
 

@@ -402,13 +402,12 @@ final class ReplicaFetcher: Sendable {
             return true
         }
         guard isFree else { return }
-        partition.log.expectedEnd.store(end ?? .max, ordering: .relaxed)
+        partition.logs.expectCut(of: partition.topic, at: end)
         let work: TurnsByName.Work = { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, error, byteCount)
             }
-            // Also if it was not cut after all.
-            if partition.log.expectedEnd.exchange(.max, ordering: .relaxed) < .max { partition.logs.needCheckpoint() }
+            partition.logs.expectCut(of: partition.topic, at: nil)
             state.withLock { state in
                 state.set([partition.key], aside: false)
                 state.cuttingByteCount -= byteCount
