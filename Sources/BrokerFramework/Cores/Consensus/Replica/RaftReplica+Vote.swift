@@ -57,21 +57,16 @@ extension RaftReplica {
 
     /// Gives the one vote of this epoch, or the same vote again. It is on its way to disk before the answer is.
     private mutating func castVote(for candidate: ReplicaKey, isUpToDate: Bool) -> Bool {
-        switch role {
-        case .unattached(let unattached):
-            if let vote = unattached.votedFor { return vote.names(candidate) }
-            guard unattached.leaderID == nil, isUpToDate else { return false }
-            become(newUnattached(votedFor: candidate))
-            return true
-        case .prospective(var prospective):
-            if let vote = prospective.votedFor { return vote.names(candidate) }
-            guard prospective.leader == nil, isUpToDate else { return false }
+        guard role.kind == .unattached || role.kind == .prospective else { return false }
+        if let vote = election.votedFor { return vote.names(candidate) }
+        guard election.leaderID == nil, isUpToDate else { return false }
+        if case .prospective(var prospective) = role {
             prospective.votedFor = candidate
             become(.prospective(prospective))
-            return true
-        case .candidate, .leader, .follower, .resigned:
-            return false
+        } else {
+            become(newUnattached(votedFor: candidate))
         }
+        return true
     }
 
     mutating func received(_ response: VoteResponse, from node: Int32) {
