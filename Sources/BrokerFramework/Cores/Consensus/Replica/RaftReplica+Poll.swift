@@ -77,17 +77,16 @@ extension RaftReplica {
     /// Tells voters that are silent who leads.
     private mutating func introduceLeader() {
         guard case .leader(var leader) = role else { return }
-        let due = leader.followers.indices.filter { leader.followers[$0].announceAt <= now }
-        for index in due {
+        for index in leader.followers.indices where leader.followers[index].announceAt <= now {
             leader.followers[index].announceAt = now + configuration.beginQuorumEpochIntervalMilliseconds
-        }
-        role = .leader(leader)
-        for key in due.map({ leader.followers[$0].key }) where outbound.isReady(key.id) {
+            let key = leader.followers[index].key
+            guard outbound.isReady(key.id) else { continue }
             let request = BeginQuorumEpochRequest(
                 clusterID: clusterID, voterID: key.id, voterDirectoryID: key.directoryID, leaderID: local.id,
                 leaderEpoch: epoch, leaderEndpoints: endpoints(of: local.id))
             send(.beginQuorumEpoch(request), to: key.id, endpoints: endpoints(of: key.id))
         }
+        role = .leader(leader)
     }
 
     private mutating func poll(_ follower: Follower) {
