@@ -196,16 +196,11 @@ extension Partition {
         }
     }
 
-    /// From where on the leader's log is not like this one, as far as that answer tells.
-    func start(of diverging: FetchResponse.EpochEndOffset) -> Offset {
-        min(diverging.endOffset, log.endOffset(for: diverging.epoch).endOffset)
-    }
-
     /// Sets aside what was committed and is about to be cut: the leader may have been elected while this disk was missing. May block.
     ///
     /// - Returns: how far that went; nil if there is nothing of the kind, or the topic has chosen to lose it.
-    func keepCommitted(beyond diverging: FetchResponse.EpochEndOffset, askedAt asked: FollowedEnd) -> Offset? {
-        let (start, end) = (start(of: diverging), highWatermark)
+    func keepCommitted(from start: Offset, askedAt asked: FollowedEnd) -> Offset? {
+        let end = highWatermark
         guard start < end, logs.threads == nil, !settings.config.allowsUncleanElection else { return nil }
         // The checkpoint of the high watermark may be behind.
         return log.setAside(start..<max(end, log.logEndOffset)) { followedEnd?.leaderEpoch == asked.leaderEpoch }

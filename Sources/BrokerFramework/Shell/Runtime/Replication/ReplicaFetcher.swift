@@ -329,10 +329,11 @@ final class ReplicaFetcher: Sendable {
         case _ where answer.needsStart: backOff(partition.key, mayLast: true)
         case .none where answer.data.divergingEpoch != .init():
             let diverging = answer.data.divergingEpoch
-            let end = partition.log.gap == nil ? max(partition.start(of: diverging), partition.highWatermark) : nil
+            let start = min(diverging.endOffset, partition.log.endOffset(for: diverging.epoch).endOffset)
+            let end = partition.log.gap == nil ? max(start, partition.highWatermark) : nil
             cutAside(partition, at: end) { [self] () throws(LogError) in
                 let committed = partition.highWatermark
-                let kept = partition.keepCommitted(beyond: diverging, askedAt: asked)
+                let kept = partition.keepCommitted(from: start, askedAt: asked)
                 if asked.hasGap {
                     try partition.mendGap(askedAt: asked)
                 } else {
