@@ -97,7 +97,7 @@ package final class DirectoryLogs: Sendable {
     let pendingDeletes: PendingDeletes
     /// How many bytes an intake may have and still take records.
     let intakeRoom = Atomic(Int64.max)
-    /// Of the logs that were opened since those were last limited for it.
+    /// Of the logs that were opened or cut since those were last limited for it.
     private let readProducerCount = Atomic(0)
     /// For cuts that read a log's producers again, which takes a processor and up to 60 MB. Those that wait for the disk then keep
     /// their places only while they hold too many between them.
