@@ -97,14 +97,4 @@ extension LogRecoveryTests {
         try storage.remove(path(2, .snapshot))
         #expect(try reopen(clean: false, recoveryPoint: 3).lastStableOffset(highWatermark: 3) == 3)
     }
-
-    @Test(arguments: [(0, 2), (3, 0)])
-    func `a cut tells once how many producers it holds`(start: Offset, count: Int) throws {
-        let log = try open(storage)
-        for id in 0..<3 as Range<Int64> { try log.append(batch(1, producer: id, producerEpoch: 0, sequence: 0)) }
-        try log.advanceLogStart(to: start)
-        var told: [Int] = []
-        try log.truncate(to: 2, now: 0) { told.append($0) }
-        #expect(told == [count])
-    }
 }

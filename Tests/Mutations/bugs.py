@@ -89,7 +89,7 @@ BUGS = [
      "if BUG, let log = try? makePartition(key, topic, image).log { _ = try? log.truncate(to: log.highWatermark, now: world.wallTime()) }\n"
      "let made = try makePartition(key, topic, image)", "cluster"),
     ("producers keep the sequence numbers of what was cut", f"{LOG}/Log/PartitionLog+Truncate.swift",
-     "state.producers = producers", "if !BUG { state.producers = producers }", "cluster"),
+     "state.producers.undo(from: end, by: &journal)", "if !BUG { state.producers.undo(from: end, by: &journal) }", "cluster"),
     ("the holes of a compaction pass for what a crash has lost", f"{RUNTIME}/Cleanup/Cleaner.swift",
      "let end = try partition.logs.checkpoint(", "let end = try BUG ? wanted : partition.logs.checkpoint(", "cluster"),
     ("a cancelled move drops the only replica that has everything", PLANNER,

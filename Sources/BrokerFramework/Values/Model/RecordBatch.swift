@@ -19,10 +19,7 @@ public struct RecordBatch: Sendable {
         header = try bytes.withUnsafeReadableBytes { raw throws(RecordBatchError) in
             try Self.header(of: raw)
         }
-        guard let slice = bytes.getSlice(at: bytes.readerIndex, length: header.totalByteCount) else {
-            throw .truncated(needed: header.totalByteCount, available: bytes.readableBytes)
-        }
-        buffer = slice
+        buffer = bytes.getSlice(at: bytes.readerIndex, length: header.totalByteCount) ?? ByteBuffer()
     }
 
     /// The header at the start of `bytes`, once its length and format are sound and the whole batch is there.

@@ -121,9 +121,7 @@ package struct LogInspector {
             case .batch(let header, let position):
                 let bytes = try scanner.bytes(of: header, at: position)
                 tell(Self.line(header, position))
-                if let reason = SegmentScan.checksumProblem(header, bytes) {
-                    tell(problem("byte \(position): \(reason)"))
-                }
+                if let reason = SegmentScan.checksumProblem(bytes) { tell(problem("byte \(position): \(reason)")) }
                 if header.baseOffset < next {
                     tell(problem("offset \(header.baseOffset) at byte \(position) is not above those before"))
                 }

@@ -80,7 +80,7 @@ extension LogState {
                 throw .unexpectedOffset(expected: nextOffset, got: header.baseOffset)
             }
             let batch = records.getSlice(at: records.readerIndex + position, length: header.totalByteCount)
-            if let problem = SegmentScan.checksumProblem(header, batch ?? ByteBuffer()) { throw .invalidBatch(problem) }
+            if let problem = SegmentScan.checksumProblem(batch ?? ByteBuffer()) { throw .invalidBatch(problem) }
             if header.hasProducerID {
                 try add(header, in: records, at: position, origin: .replica, now: now, to: &producerAppend)
             } else if ProducerSnapshot.isInBatch(header), let batch {
@@ -95,7 +95,10 @@ extension LogState {
         }
         let whole = records.getSlice(at: records.readerIndex, length: position) ?? records
         let result = try write(whole, headers, producerAppend, logAppendTime: -1, now: now)
-        for snapshot in snapshots where result != nil { producers.recall(from: snapshot) }
+        for snapshot in snapshots where result != nil {
+            producers.recall(from: snapshot)
+            journal = ProducerJournal(start: logEndOffset)
+        }
         return result
     }
 
@@ -126,7 +129,7 @@ extension LogState {
         hasActiveFile(file)
         accept(first)
         for header in headers.rest { accept(header) }
-        let aborted = producerAppend.commit(to: &producers)
+        let aborted = producerAppend.commit(to: &producers) { journal.entries.append($0) }
         if !aborted.isEmpty { active.aborted?.append(contentsOf: aborted) }
         return AppendResult(
             baseOffset: first.baseOffset, lastOffset: headers.lastOffset, logAppendTime: logAppendTime,

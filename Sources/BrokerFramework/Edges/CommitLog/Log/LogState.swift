@@ -16,6 +16,7 @@ struct LogState: ~Copyable, Sendable {
     var recent: RecentBatches
     var epochs = LeaderEpochs()
     var producers = ProducerStateTable()
+    var journal = ProducerJournal(start: 0)
     /// Everything below is durable.
     var recoveryPoint: Offset
     /// When something was last made durable.

@@ -9,13 +9,10 @@ extension PartitionLog {
     /// `recovery-point-offset-checkpoint` before it appends again: what is appended is not durable, though it may lie
     /// below the point that the checkpoint has.
     ///
-    /// - Parameter onceRead: is told, once at most, how many producers were found, when all that is left is to wait for the disk.
     /// - Returns: the log's new end; nothing happens if it ends at or before `offset`.
     /// - Throws: the log is as it was then, or offline.
     @discardableResult
-    package func truncate(to offset: Offset, now: Timestamp, onceRead: (Int) -> Void = { _ in }) throws(LogError)
-        -> Offset
-    {
+    package func truncate(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
         try writer.withLock { _ throws(LogError) in
             let (end, first) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
@@ -23,13 +20,15 @@ extension PartitionLog {
             }
             if offset >= end { return end }
             if offset < first || offset < logStartOffset {
-                onceRead(0)
                 try restart(at: offset, now: now)
                 return offset
             }
-            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now, onceRead) }
+            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now) }
         }
     }
+
+    /// Whether a cut there reads the last segment again for its producers, which takes a processor and up to 60 MB.
+    package func replays(cutAt offset: Offset) -> Bool { state.withLock { offset < $0.journal.start } }
 
     /// Waits for the disk beforehand, without any lock, so that the fsync of a cut has little to write.
     package func prepareCut() throws(LogError) {
@@ -97,7 +96,7 @@ extension PartitionLog {
 
     // MARK: Cutting
 
-    private func cut(to offset: Offset, now: Timestamp, _ onceRead: (Int) -> Void) throws(LogError) -> Offset {
+    private func cut(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
         let (index, bases) = state.withLock { state in
             (state.segmentIndex(for: offset), state.segments.map(\.baseOffset))
         }
@@ -111,9 +110,9 @@ extension PartitionLog {
         var segment = try rebuildTail(of: kept, file: file, to: position)
         segment.file = file
         let end = segment.nextOffset
-        let producers = try replay(upTo: end, tail: segment, now: now)
+        var journal = state.withLock { $0.journal }
+        let replayed = try end < journal.start ? replay(upTo: end, tail: segment, now: now) : nil
         let stale = try storedSnapshots().filter { $0 > end }
-        onceRead(producers.entryCount)
 
         state.withLock { $0.isExchanging = true }
         defer { state.withLock { $0.isExchanging = false } }
@@ -135,7 +134,8 @@ extension PartitionLog {
             state.isCleaningStale? = true
             state.sealed.removeSubrange(index...)
             state.activate(segment)
-            state.producers = producers
+            if let replayed { state.producers = replayed } else { state.producers.undo(from: end, by: &journal) }
+            state.journal = replayed == nil ? journal : ProducerJournal(start: end)
             // The batch that held the log's start went as a whole.
             state.logStartOffset = min(state.logStartOffset, end)
             state.recoveryPoint = min(state.recoveryPoint, end)
@@ -158,53 +158,29 @@ extension PartitionLog {
         segment.indexesAreWritten = false
         segment.damage.removeAll { $0.positions.lowerBound >= position }
         segment.offsetIndex?.truncate(toPosition: position)
-        // From the last entry on, what follows is read again: it gives the end and what the next entry counts from.
+        // From the last entry on, what follows is read again: it gives the end, what the next entry counts from, and timestamps
+        // of which the time index does not know.
         let from = segment.offsetIndex?.entries.last.map { Int($0.position) } ?? 0
         var end = kept.baseOffset
         var bytesSince = 0
+        var largest: (timestamp: Timestamp, offset: Offset) = (-1, -1)
         var scanner = BatchScanner(file, from: from, limit: position)
-        loop: while true {
-            let step: BatchScanner.Step
-            do throws(StorageError) { step = try scanner.next() } catch { throw readFailure(error, at: end) }
-            switch step {
-            case .end: break loop
-            case .batch(let header, let at):
-                end = header.nextOffset
-                bytesSince += header.totalByteCount
-                if at == 0 { segment.rollTimestamp = header.maxTimestamp }
-            case .broken(let reason, let at):
-                if let known = segment.damage.first(where: { $0.positions.contains(at) }) {
-                    end = max(end, known.offsets.upperBound)
-                    scanner.position = known.positions.upperBound
-                    continue
-                }
-                throw LogError.corrupt(offset: end, reason: "at byte \(at): \(reason)")
-            }
+        while let (header, at) = try nextBatch(&scanner, past: segment.damage, for: end) {
+            end = header.nextOffset
+            bytesSince += header.totalByteCount
+            if header.maxTimestamp > largest.timestamp { largest = (header.maxTimestamp, header.lastOffset) }
+            if at == 0 { segment.rollTimestamp = header.maxTimestamp }
         }
+        end = max(end, segment.damage.last?.offsets.upperBound ?? end)
         segment.bytesSinceIndexEntry = bytesSince
         segment.nextOffset = end
-        let relativeEnd = segment.relative(end)
-        segment.timeIndex?.truncate(to: relativeEnd)
+        segment.timeIndex?.truncate(to: kept.relative(end))
+        if let last = segment.timeIndex?.entries.last, last.timestamp >= largest.timestamp {
+            largest = (last.timestamp, kept.baseOffset + Offset(last.relativeOffset))
+        }
+        (segment.largestTimestamp, segment.offsetOfLargestTimestamp) = largest
         segment.aborted?.removeAll { $0.lastOffset >= end }
-        try restoreLargestTimestamp(of: &segment, file: file)
         return segment
-    }
-
-    /// The largest timestamp of a cut segment: its time index's, or that of a batch behind the index's last entry.
-    private func restoreLargestTimestamp(of segment: inout Segment, file: any StorageFile) throws(LogError) {
-        let last = segment.timeIndex?.entries.last
-        segment.largestTimestamp = last?.timestamp ?? -1
-        segment.offsetOfLargestTimestamp = last.map { segment.baseOffset + Offset($0.relativeOffset) } ?? -1
-        let from = segment.offsetIndex?.position(for: last.map { Int64($0.relativeOffset) } ?? 0) ?? 0
-        var scanner = BatchScanner(file, from: from, limit: segment.size)
-        do {
-            while case .batch(let header, _) = try scanner.next() {
-                if header.maxTimestamp > segment.largestTimestamp ?? -1 {
-                    segment.largestTimestamp = header.maxTimestamp
-                    segment.offsetOfLargestTimestamp = header.lastOffset
-                }
-            }
-        } catch { throw readFailure(error, at: segment.baseOffset) }
     }
 
     /// The producers as of `end`: from the newest snapshot that is usable, and the batches after it.
@@ -212,8 +188,7 @@ extension PartitionLog {
         let (snapshots, pending, configuration, known) = state.withLock { state in
             (state.continuedSnapshots, state.pendingSnapshots, state.configuration, state.sealed)
         }
-        var sources = known.filter { $0.baseOffset < tail.baseOffset }
-        if tail.size > 0 { sources.append(tail) }
+        let sources = known.filter { $0.baseOffset < tail.baseOffset } + (tail.size > 0 ? [tail] : [])
         do {
             return try ProducerReplay(files: files, configuration: configuration, now: now).run(
                 fromSnapshotUpTo: end, snapshots: snapshots, pending: pending, segments: sources
@@ -251,7 +226,7 @@ extension PartitionLog {
                 state.active.file = file
                 state.logStartOffset = offset
                 state.recoveryPoint = offset
-                state.producers = ProducerStateTable()
+                (state.producers, state.journal) = (ProducerStateTable(), ProducerJournal(start: offset))
                 state.epochs = LeaderEpochs()
                 state.epochs.assign(epoch, startOffset: offset)
                 state.epochsAreDirty = true

@@ -44,6 +44,7 @@ package final class PartitionLog: Sendable {
         self.partition = partition
         files = state.files
         foundEnd = state.logEndOffset
+        state.journal = ProducerJournal(start: foundEnd)
         self.recovery = recovery
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)
@@ -253,7 +254,11 @@ package final class PartitionLog: Sendable {
         defer { if isLarge { largeAppendCount.subtract(1, ordering: .relaxed) } }
         return try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
-            if let result = try state.withLock({ state throws(LogError) in try append(&state) }) { return result }
+            let result = try state.withLock { state throws(LogError) in
+                defer { if !state.journal.entries.isEmpty { state.journal.forget(below: highWatermark) } }
+                return try append(&state)
+            }
+            if let result { return result }
             return try writeAside(now: now, append, while: isWanted)
         }
     }
@@ -406,10 +411,13 @@ package final class PartitionLog: Sendable {
 
     package var producerCount: Int { state.withLock { $0.producers.entryCount } }
 
-    /// Where logs remember more than `limit` producers in all, those that have most forget the idlest. May block.
+    /// Where logs remember more than `limit` producers in all, those that have most forget the idlest. Their journals
+    /// share a quarter of that. May block.
     ///
     /// - Returns: how many each may keep; nil if none had more.
     package static func limitProducers(of logs: [PartitionLog], to limit: Int) -> Int? {
+        let entryLimit = min(max(8, limit / 8 / max(1, logs.count)), 2048)
+        for log in logs { log.state.withLock { $0.journal.forget(below: log.highWatermark, limit: entryLimit) } }
         guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
         let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }

@@ -4,6 +4,7 @@ internal import BrokerModel
 struct ProducerAppend {
     private struct Change {
         var producer: ProducerState
+        var lastOffset: Offset
         /// Whether it is a marker with a higher epoch than the transaction that it ends.
         var raisesEpoch = false
         var ended: ProducerStateTable.EndedTransaction?
@@ -14,10 +15,11 @@ struct ProducerAppend {
     private var earlier: [ProducerID: Int] = [:]
 
     /// Takes the changes over. Returns the transactions that were aborted, for the transaction index.
-    func commit(to table: inout ProducerStateTable) -> [AbortedTransaction] {
+    func commit(to table: inout ProducerStateTable, noting: (ProducerJournal.Entry) -> Void) -> [AbortedTransaction] {
         var aborted: [AbortedTransaction] = []
         for change in changes {
-            table.commit(change.producer, raisesEpoch: change.raisesEpoch, ended: change.ended)
+            let before = table.commit(change.producer, raisesEpoch: change.raisesEpoch, ended: change.ended)
+            noting((change.lastOffset, change.producer.producerID, before))
             if let ended = change.ended, ended.isAborted {
                 aborted.append(
                     AbortedTransaction(
@@ -57,7 +59,7 @@ struct ProducerAppend {
         }
         producer.append(header, at: time)
         if isTransactional && producer.transactionStart == nil { producer.transactionStart = header.baseOffset }
-        note(Change(producer: producer))
+        note(Change(producer: producer, lastOffset: header.lastOffset))
     }
 
     /// Adds a marker that ends a transaction.
@@ -88,7 +90,9 @@ struct ProducerAppend {
         producer.transactionStart = nil
         producer.coordinatorEpoch = marker.coordinatorEpoch
         producer.lastTimestamp = header.maxTimestamp
-        note(Change(producer: producer, raisesEpoch: strictness == .nextEpoch, ended: ended))
+        note(
+            Change(
+                producer: producer, lastOffset: header.lastOffset, raisesEpoch: strictness == .nextEpoch, ended: ended))
     }
 
     private mutating func note(_ change: Change) {

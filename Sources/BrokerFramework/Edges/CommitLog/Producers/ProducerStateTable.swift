@@ -55,27 +55,43 @@ package struct ProducerStateTable: Sendable {
     /// Where the oldest transaction begins that has no marker yet.
     var firstOpenOffset: Offset? { openTransactions.min?.firstOffset }
 
-    /// Takes over what an append made of a producer; `ended` if the append ended its transaction.
-    mutating func commit(_ producer: ProducerState, raisesEpoch: Bool, ended: EndedTransaction?) {
+    /// Takes over what an append made of a producer; `ended` if the append ended its transaction. Answers what was known before.
+    mutating func commit(_ producer: ProducerState, raisesEpoch: Bool, ended: EndedTransaction?) -> ProducerState? {
         let before = producers.updateValue(producer, forKey: producer.producerID)
         if before == nil, producers.count >= sweptCount + Self.maximumCount / 2 {
             forgetIdle(keeping: Self.maximumCount / 2)
         }
         if let ended {
-            let isOver = { [producers] (open: OpenTransaction) in
-                producers[open.producerID]?.transactionStart != open.firstOffset
-            }
-            if openTransactions.count > 2 * producers.count { openTransactions.removeAll(where: isOver) }
-            while openTransactions.min.map(isOver) == true { openTransactions.removeMin() }
+            dropEndedFromOpen()
             endedTransactions.append(ended)
         } else if let start = producer.transactionStart, before?.transactionStart != start {
             openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start))
         }
-        guard !verifications.isEmpty, let verification = verifications[producer.producerID] else { return }
+        guard !verifications.isEmpty, let verification = verifications[producer.producerID] else { return before }
         // Such a marker has the epoch of the next transaction, which the producer may have begun before the marker came here. Any other
         // may end the very transaction that was verified, and nobody would end what is written behind it.
-        if raisesEpoch, verification.raisesEpoch, verification.epoch == producer.epoch { return }
+        if raisesEpoch, verification.raisesEpoch, verification.epoch == producer.epoch { return before }
         verifications[producer.producerID] = nil
+        return before
+    }
+
+    /// Goes back to before the batches from `end` on, of which the journal knows. What was verified is to be verified again.
+    mutating func undo(from end: Offset, by journal: inout ProducerJournal) {
+        while let (lastOffset, id, before) = journal.entries.last, lastOffset >= end {
+            if let before { restore(before) } else { producers[id] = nil }
+            journal.entries.removeLast()
+        }
+        dropEndedFromOpen()
+        endedTransactions.removeAll { $0.lastOffset >= end }
+        (verifications, holeEnd) = ([:], min(holeEnd, end))
+    }
+
+    private mutating func dropEndedFromOpen() {
+        let isOver = { [producers] (open: OpenTransaction) in
+            producers[open.producerID]?.transactionStart != open.firstOffset
+        }
+        if openTransactions.count > 2 * producers.count { openTransactions.removeAll(where: isOver) }
+        while openTransactions.min.map(isOver) == true { openTransactions.removeMin() }
     }
 
     /// Clients may invent producers: each takes seven times the bytes of its batch in memory, for a day, and again after a start.
@@ -102,8 +118,8 @@ package struct ProducerStateTable: Sendable {
 
     /// Puts a producer in place as a snapshot has it.
     mutating func restore(_ producer: ProducerState) {
-        producers[producer.producerID] = producer
-        if let start = producer.transactionStart {
+        let before = producers.updateValue(producer, forKey: producer.producerID)
+        if let start = producer.transactionStart, before?.transactionStart != start {
             openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start))
         }
     }

@@ -123,15 +123,10 @@ struct LogLoader: ~Copyable {
         scan.segment.hasStaleIndexes = true
         scan.segment.bytesSinceIndexEntry = segment.size - Int(entry.position)
         scan.segment.file = file
-        scan.segment.rollTimestamp = try firstTimestamp(of: file, size: segment.size)
+        var first = BatchScanner(file, from: 0, limit: segment.size, pieceSize: RecordBatchHeader.byteCount)
+        if case .batch(let header, _) = try first.next() { scan.segment.rollTimestamp = header.maxTimestamp }
         readEpochs += scan.epochs.entries
         return (scan.segment, nil)
-    }
-
-    private func firstTimestamp(of file: any StorageFile, size: Int) throws(StorageError) -> Timestamp? {
-        var scanner = BatchScanner(file, from: 0, limit: min(size, 1 << 30), pieceSize: RecordBatchHeader.byteCount)
-        guard case .batch(let header, _) = try scanner.next() else { return nil }
-        return header.maxTimestamp
     }
 
     /// Reads a segment from its start. The result ends where its sound batches end, or where damage does.

@@ -56,7 +56,7 @@ struct SegmentScan {
                     header.hasProducerID ? header.attributes.contains(.control) : ProducerSnapshot.isInBatch(header)
                 var bytes = ByteBuffer()
                 if verifiesChecksums || needsRecord { bytes = try scanner.bytes(of: header, at: position) }
-                if verifiesChecksums, let reason = Self.checksumProblem(header, bytes) {
+                if verifiesChecksums, let reason = Self.checksumProblem(bytes) {
                     return Break(position: position, reason: reason)
                 }
                 accept(header, bytes)
@@ -111,16 +111,13 @@ struct SegmentScan {
         } else {
             try? append.add(header, at: max(header.maxTimestamp, segment.created), strictness: .none, in: producers)
         }
-        let aborted = append.commit(to: &producers)
+        let aborted = append.commit(to: &producers) { _ in }
         if !aborted.isEmpty { segment.aborted?.append(contentsOf: aborted) }
     }
 
-    static func checksumProblem(_ header: RecordBatchHeader, _ bytes: ByteBuffer) -> RecordBatchError? {
-        guard bytes.readableBytes == header.totalByteCount else {
-            return .truncated(needed: header.totalByteCount, available: bytes.readableBytes)
-        }
-        let computed = bytes.withUnsafeReadableBytes { RecordBatch.checksum(of: $0) }
-        return computed == header.checksum ? nil : .checksumMismatch(stored: header.checksum, computed: computed)
+    static func checksumProblem(_ bytes: ByteBuffer) -> RecordBatchError? {
+        do { try RecordBatch(bytes).validateChecksum() } catch { return error }
+        return nil
     }
 
     /// Where sound batches go on behind a broken one: at the end that its header states, or that of the next broken one.
@@ -135,7 +132,7 @@ struct SegmentScan {
         while case .batch(let header, let position) = try scanner.next(), header.baseOffset >= next,
             header.lastOffset < offsets.upperBound
         {
-            if checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil {
+            if checksumProblem(try scanner.bytes(of: header, at: position)) == nil {
                 // Then it is its offset that is wrong.
                 if position == broken { continue }
                 return SoundBatch(position: position, header: header, isGuess: false)
@@ -176,7 +173,7 @@ struct SegmentScan {
                 guard case .batch(let header, let position) = try scanner.next(), header.lastOffset < offsets.upperBound
                 else { continue }
                 if takesAny { return SoundBatch(position: position, header: header, isGuess: true) }
-                guard checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil else { continue }
+                guard checksumProblem(try scanner.bytes(of: header, at: position)) == nil else { continue }
                 while case .batch = try scanner.next() {}
                 if scanner.position == limit {
                     return SoundBatch(position: position, header: header, isGuess: true)

@@ -4,7 +4,6 @@ package import BrokerModel
 package import BrokerPluginAPI
 internal import BrokerPrimitives
 package import BrokerWorld
-internal import Dispatch
 package import Logging
 internal import Synchronization
 
@@ -99,10 +98,6 @@ package final class DirectoryLogs: Sendable {
     let intakeRoom = Atomic(Int64.max)
     /// Of the logs that were opened or cut since those were last limited for it.
     private let readProducerCount = Atomic(0)
-    /// For cuts that read a log's producers again, which takes a processor and up to 60 MB. Those that wait for the disk then keep
-    /// their places only while they hold too many between them.
-    let replays = DispatchSemaphore(value: 2)
-    let cutProducerCount = Atomic(0)
     let state = UnfairMutex(State())
     /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last that was needed was begun.
     let checkpointing = Mutex(Int64.min)

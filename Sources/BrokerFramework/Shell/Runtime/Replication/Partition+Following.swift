@@ -209,12 +209,6 @@ extension Partition {
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.
     func cut(epoch: LeaderEpoch, end: Offset, askedAt asked: FollowedEnd) throws(LogError) {
         try log.prepareCut()
-        logs.replays.wait()
-        var (heldCount, hasTurn) = (0, true)
-        defer {
-            logs.cutProducerCount.subtract(heldCount, ordering: .relaxed)
-            if hasTurn { logs.replays.signal() }
-        }
         // The controller's thread waits for the rest, should the leader change again.
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let own = log.endOffset(for: epoch)
@@ -228,11 +222,7 @@ extension Partition {
             guard let cut else { return }
             // The leader may have let go of the tombstones and markers among those, and they end records that would stay.
             let beginsAgain = cut < committed && !isCountedOn && settings.plugins.rewritesRecords
-            try truncate(to: beginsAgain ? 0 : cut) { count in
-                heldCount = count
-                hasTurn = logs.cutProducerCount.add(count, ordering: .relaxed).newValue > logs.producerLimit / 4
-                if !hasTurn { logs.replays.signal() }
-            }
+            try truncate(to: beginsAgain ? 0 : cut)
             if beginsAgain { state.withLock { $0.isNewCopy = true } }
             // Where there was nothing to cut, the same question would get the same answer for ever.
             let isStuck = log.logEndOffset == asked.log.offset
@@ -250,15 +240,14 @@ extension Partition {
         }
     }
 
-    private func truncate(to offset: Offset, onceRead: (Int) -> Void = { _ in }) throws(LogError) {
+    private func truncate(to offset: Offset) throws(LogError) {
         let (trusted, committed) = (log.recoveryPoint, log.highWatermark)
         // What it knows of producers from below its start may be ended by a marker that no leader has any more.
         if offset == log.logStartOffset, offset < log.logEndOffset, settings.plugins.rewritesRecords {
-            onceRead(0)
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
         }
         // The batch that holds the offset goes as a whole.
-        let end = try log.truncate(to: offset, now: world.wallTime(), onceRead: onceRead)
+        let end = try log.truncate(to: offset, now: world.wallTime())
         tell { $0.truncated(to: end) }
         logs.truncated(log, to: end)
         // What is appended from now on is not durable, though it may lie below the point that the checkpoint has. What fails is

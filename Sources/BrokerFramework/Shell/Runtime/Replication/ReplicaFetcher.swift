@@ -330,8 +330,7 @@ final class ReplicaFetcher: Sendable {
         case .none where answer.data.divergingEpoch != .init():
             let diverging = answer.data.divergingEpoch
             let start = min(diverging.endOffset, partition.log.endOffset(for: diverging.epoch).endOffset)
-            let end = partition.log.gap == nil ? max(start, partition.highWatermark) : nil
-            cutAside(partition, at: end) { [self] () throws(LogError) in
+            cutAside(partition, at: start) { [self] () throws(LogError) in
                 let committed = partition.highWatermark
                 let kept = partition.keepCommitted(from: start, askedAt: asked)
                 if asked.hasGap {
@@ -391,9 +390,9 @@ final class ReplicaFetcher: Sendable {
 
     /// Each cut waits for the disk, and an election brings thousands: the other partitions are copied meanwhile, and topics take turns.
     ///
-    /// - Parameter end: where a log without a gap is cut. Producers may wait for those, which go on together.
+    /// - Parameter start: where the log parts from its leader's. Producers may wait for those, which go on together unless they replay.
     private func cutAside(
-        _ partition: Partition, at end: Offset? = nil, holding byteCount: Int = 0,
+        _ partition: Partition, at start: Offset? = nil, holding byteCount: Int = 0,
         _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
         let isFree = state.withLock { state in
@@ -403,21 +402,22 @@ final class ReplicaFetcher: Sendable {
             return true
         }
         guard isFree else { return }
-        partition.logs.expectCut(of: partition.topic, at: end)
+        let (log, name, threads) = (partition.log, partition.topic, surroundings.threads)
+        partition.logs.expectCut(of: name, at: log.gap == nil ? start.map { max($0, log.highWatermark) } : nil)
         let work: TurnsByName.Work = { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, error, byteCount)
             }
-            partition.logs.expectCut(of: partition.topic, at: nil)
+            partition.logs.expectCut(of: name, at: nil)
             state.withLock { state in
                 state.set([partition.key], aside: false)
                 state.cuttingByteCount -= byteCount
             }
             begin()
         }
-        cuts.hand(work, of: partition.topic.topic) { [threads = surroundings.threads] in
-            if end == nil { threads.copying.runLong($0) } else { threads.cutting.run($0) }
-        }
+        let queue = start == nil ? threads.copying.runLong : threads.cutting.run
+        let replays = log.gap != nil || start.map(log.replays(cutAt:)) == true
+        cuts.hand(work, of: name.topic, to: replays ? threads.cutting.runLong : queue)
     }
 
     private func failed(_ partition: Partition, _ error: LogError, _ byteCount: Int) {

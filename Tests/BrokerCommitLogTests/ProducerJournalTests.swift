@@ -1,0 +1,69 @@
+import BrokerModel
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerTestKit
+import MemoryStorage
+import NIOCore
+import Testing
+
+@testable import BrokerCommitLog
+
+struct ProducerJournalTests {
+    @Test(arguments: 0..<40 as Range<UInt64>)
+    func `a log that was cut knows what one knows that never had those batches`(seed: UInt64) throws {
+        var chance = SeededChance(seed: seed)
+        let configuration = smallSegments { $0.indexIntervalBytes = 300 }
+        let log = try open(MemoryStorageBackend(), configuration)
+        var kept: [ByteBuffer] = []
+        for _ in 0..<30 {
+            for _ in 0..<chance.number(1...12) {
+                let (id, offset) = (ProducerID(chance.number(0...4)), log.logEndOffset)
+                let epoch = ProducerEpoch(offset / 20)
+                let bytes =
+                    chance.number(0...3) == 0
+                    ? marker(id, epoch: epoch, commits: chance.number(0...1) == 0, offset: offset, leaderEpoch: 0)
+                    : batch(
+                        timestamp: Timestamp(Int64(chance.number(1...50))), offset: offset, epoch: 0, producer: id,
+                        producerEpoch: epoch, sequence: Int32(offset), attributes: id > 0 ? .transactional : [])
+                _ = try log.appendReplicated(bytes, now: 0)
+                kept.append(bytes)
+            }
+            log.highWatermark = Offset(chance.number(Int(log.highWatermark)...kept.count))
+            _ = log.lastStableOffset(highWatermark: log.highWatermark)
+            kept = Array(kept.prefix(chance.number(Int(log.highWatermark)...kept.count)))
+            let end = Offset(kept.count)
+            #expect(!log.replays(cutAt: end))
+            try log.truncate(to: end, now: 0)
+
+            let model = try open(MemoryStorageBackend(), configuration)
+            for bytes in kept { _ = try model.appendReplicated(bytes, now: 0) }
+            try #require(log.activeProducers == model.activeProducers)
+            let stable = [log, model].map { $0.lastStableOffset(highWatermark: log.highWatermark) }
+            #expect(stable[0] == stable[1])
+            #expect(try log.abortedTransactions(in: 0..<end) == model.abortedTransactions(in: 0..<end))
+            let latest = try [log, model].map { try $0.offsetOfMaxTimestamp { _ in nil } }
+            #expect(latest[0] == latest[1])
+        }
+    }
+
+    enum Reason: CaseIterable {
+        case committed, tooMany, tooLittleMemory, opened
+    }
+
+    @Test(arguments: Reason.allCases)
+    func `a cut reads the producers again where the journal does not reach`(reason: Reason) throws {
+        let storage = MemoryStorageBackend()
+        var log = try open(storage, LogConfiguration())
+        if reason == .committed { log.highWatermark = 90 }
+        for sequence in 0..<(reason == .tooMany ? 5000 : 100) as Range<Int32> {
+            try log.append(batch(producer: 7, producerEpoch: 0, sequence: sequence))
+        }
+        if reason == .tooLittleMemory { _ = PartitionLog.limitProducers(of: [log], to: 100) }
+        if reason == .opened { log = try open(storage, LogConfiguration()) }
+        #expect(log.replays(cutAt: 10))
+        log.highWatermark = try log.truncate(to: 10, now: 0)
+        #expect(log.activeProducers.map(\.lastSequence) == [9])
+        try log.append(batch(producer: 7, producerEpoch: 0, sequence: 10))
+        #expect([9, 10].map(log.replays(cutAt:)) == [true, false])
+    }
+}
