@@ -66,4 +66,56 @@ struct ProducerJournalTests {
         try log.append(batch(producer: 7, producerEpoch: 0, sequence: 10))
         #expect([9, 10].map(log.replays(cutAt:)) == [true, false])
     }
+
+    enum Meanwhile: CaseIterable {
+        case nothing, append, roll, cut, deletion, commit
+    }
+
+    @Test(arguments: Meanwhile.allCases, [false, true])
+    func `a cut that was prepared leaves the same whatever has happened meanwhile`(meanwhile: Meanwhile, replays: Bool)
+        throws
+    {
+        let logs = try [true, false].map { prepares in
+            let log = try open(MemoryStorageBackend(), LogConfiguration())
+            func append(_ sequences: Range<Int32>, of id: ProducerID) throws {
+                for sequence in sequences { try log.append(batch(producer: id, producerEpoch: 0, sequence: sequence)) }
+            }
+            func commit() {
+                log.highWatermark = log.logEndOffset
+                _ = PartitionLog.limitProducers(of: [log], to: 1000)
+                log.highWatermark = 0
+            }
+            try append(0..<20, of: 7)
+            if replays { commit() }
+            let prepared = try prepares ? #require(try log.prepareCut(to: 10, now: 0)) : nil
+            switch meanwhile {
+            case .nothing: break
+            case .append: try append(0..<5, of: 8)
+            case .roll: try log.roll(now: 0)
+            case .deletion: try log.advanceLogStart(to: 15)
+            case .commit: commit()
+            case .cut:
+                try log.truncate(to: 5, now: 0)
+                try log.append(batch(20, producer: 8, producerEpoch: 0, sequence: 0))
+            }
+            try log.truncate(to: 10, as: prepared, now: 0)
+            return log
+        }
+        #expect(logs[0].activeProducers == logs[1].activeProducers)
+        #expect(logs[0].logStartOffset == logs[1].logStartOffset && logs[0].logEndOffset == logs[1].logEndOffset)
+        #expect(try logs[0].everything().map(\.buffer) == logs[1].everything().map(\.buffer))
+    }
+
+    @Test func `a cut that was prepared reads no batch again`() throws {
+        let storage = MemoryStorageBackend()
+        let first = try open(storage, LogConfiguration())
+        for sequence in 0..<20 as Range<Int32> {
+            try first.append(batch(producer: 7, producerEpoch: 0, sequence: sequence))
+        }
+        let log = try open(storage, LogConfiguration())
+        let prepared = try log.prepareCut(to: 10, now: 0)
+        try storage.file(log.files.path(0, .log)).write(ByteBuffer(repeating: 0, count: 500), at: 0)
+        try log.truncate(to: 10, as: prepared, now: 0)
+        #expect(log.activeProducers.map(\.lastSequence) == [9])
+    }
 }

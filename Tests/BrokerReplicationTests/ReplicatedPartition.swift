@@ -99,7 +99,8 @@ struct ReplicatedPartition {
         let lastEpoch = node.log.last?.epoch ?? -1
         let end = leader.end(of: lastEpoch)
         if lastEpoch >= 0, end.epoch < lastEpoch || end.end < Offset(node.log.count) {
-            if let offset = nodes[id]?.replica.diverged(leaders: end, own: node.end(of: end.epoch)) {
+            if let offset = nodes[id]?.replica.divergence(leaders: end, own: node.end(of: end.epoch)) {
+                nodes[id]?.replica.truncated(to: offset)
                 nodes[id]?.log.removeSubrange(Int(offset)...)
                 nodes[id]?.flushed = min(node.flushed, Int(offset))
             }

@@ -22,7 +22,7 @@ BUGS = [
     ("in sync before it has what others committed", REPLICA,
      "offset >= max(highWatermark, epochStart)", "offset >= (BUG ? 0 : max(highWatermark, epochStart))", "cluster"),
     ("a follower keeps what its leader does not have", f"{RUNTIME}/Replication/Partition+Following.swift",
-     "guard let cut else { return }", "guard let cut, !BUG else { return }", "cluster"),
+     "guard let cut = place() else { return }", "guard let cut = place(), !BUG else { return }", "cluster"),
     ("a replica leads that was not in sync", PLANNER,
      "able.contains($0) && live.contains($0)", "(able.contains($0) || BUG && !able.isEmpty) && live.contains($0)", "cluster"),
     ("eligible to lead though its disk has lost records", PLANNER,

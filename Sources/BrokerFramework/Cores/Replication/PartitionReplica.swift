@@ -256,14 +256,12 @@ package struct PartitionReplica: Sendable {
     ///   - leaders: the largest epoch of the leader's that is not above that one, and where it ends there.
     ///   - own: the same for `leaders.epoch`, in this log.
     /// - Returns: where to cut this log: what is beyond was never committed. Nil unless it follows.
-    package mutating func diverged(
-        leaders: (epoch: LeaderEpoch, end: Offset), own: (epoch: LeaderEpoch, end: Offset)
-    ) -> Offset? {
+    package func divergence(leaders: (epoch: LeaderEpoch, end: Offset), own: (epoch: LeaderEpoch, end: Offset))
+        -> Offset?
+    {
         guard role == .follower else { return nil }
         // Where the leader's epoch is not known here, the next answer tells of an older one.
-        let end = own.epoch == leaders.epoch ? min(own.end, leaders.end) : own.end
-        truncated(to: end)
-        return logEnd
+        return min(logEnd, own.end, own.epoch == leaders.epoch ? leaders.end : .max)
     }
 
     /// The log was cut there.

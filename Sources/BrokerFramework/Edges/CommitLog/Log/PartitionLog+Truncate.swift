@@ -2,6 +2,16 @@ package import BrokerModel
 internal import BrokerPluginAPI
 internal import Synchronization
 
+/// What has been read for a cut, before anything is changed.
+package struct PreparedCut {
+    let offset: Offset
+    let generation: UInt64
+    /// The segment that will be the active one.
+    let tail: Segment
+    /// Nil where the journal will do.
+    let producers: ProducerStateTable?
+}
+
 extension PartitionLog {
     /// Cuts the log so that it ends at `offset`, or before the batch that holds it. May block.
     ///
@@ -12,34 +22,34 @@ extension PartitionLog {
     /// - Returns: the log's new end; nothing happens if it ends at or before `offset`.
     /// - Throws: the log is as it was then, or offline.
     @discardableResult
-    package func truncate(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
+    package func truncate(to offset: Offset, as prepared: PreparedCut? = nil, now: Timestamp) throws(LogError) -> Offset
+    {
         try writer.withLock { _ throws(LogError) in
-            let (end, first) = try state.withLock { state throws(LogError) in
-                try state.checkUsable()
-                return (state.logEndOffset, state.firstBase)
+            try checkUsable()
+            if offset >= logEndOffset { return logEndOffset }
+            if let end = try flusher.withLock({ _ throws(LogError) in try cut(to: offset, prepared, now) }) {
+                return end
             }
-            if offset >= end { return end }
-            if offset < first || offset < logStartOffset {
-                try restart(at: offset, now: now)
-                return offset
-            }
-            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now) }
+            try restart(at: offset, now: now)
+            return offset
         }
     }
 
     /// Whether a cut there reads the last segment again for its producers, which takes a processor and up to 60 MB.
     package func replays(cutAt offset: Offset) -> Bool { state.withLock { offset < $0.journal.start } }
 
-    /// Waits for the disk beforehand, without any lock, so that the fsync of a cut has little to write.
-    package func prepareCut() throws(LogError) {
+    /// Does without any lock what may take long of a cut: it reads, and waits for the disk so that the cut's fsync has little to write.
+    package func prepareCut(to offset: Offset, now: Timestamp) throws(LogError) -> PreparedCut? {
         do { try state.withLock { $0.failure == nil ? $0.active.file : nil }?.secure() } catch {
             // Another cut may have removed it.
             if error.code != .notFound { throw fail(error) }
         }
+        // What cannot be read may not be needed after all; if it is, the cut says so.
+        return try? undisturbed { () throws(LogError) in try readCut(to: offset, now: now) }
     }
 
     /// Removes everything; the log begins and ends at `offset`. May block. The rule about the recovery point is that
-    /// of `truncate(to:now:)`.
+    /// of `truncate(to:as:now:)`.
     ///
     /// - Parameter epoch: in which the partition has come that far, if known. Without it an election takes this log for one with nothing.
     package func truncateFullyAndStart(at offset: Offset, in epoch: LeaderEpoch = -1, now: Timestamp) throws(LogError) {
@@ -96,34 +106,47 @@ extension PartitionLog {
 
     // MARK: Cutting
 
-    private func cut(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
-        let (index, bases) = state.withLock { state in
-            (state.segmentIndex(for: offset), state.segments.map(\.baseOffset))
+    /// Nil unless the log has that offset.
+    private func readCut(to offset: Offset, now: Timestamp) throws(LogError) -> PreparedCut? {
+        let (base, generation, hasIt) = state.withLock { state in
+            let hasIt = offset >= max(state.firstBase, state.logStartOffset) && offset < state.logEndOffset
+            return (state.segment(at: state.segmentIndex(for: offset)).baseOffset, state.generation, hasIt)
         }
-        guard let kept = try loadedSegment(bases[index]) else { throw .closed }
+        guard hasIt else { return nil }
+        guard let kept = try loadedSegment(base) else { throw .closed }
         let file = files.log(of: kept)
         let hint = kept.offsetIndex?.position(for: kept.relative(offset)) ?? 0
         // Damage goes as the batches that it was.
         let limit = kept.damage.first { $0.offsets.upperBound > offset }?.positions.lowerBound ?? kept.size
         let position = try locate(offset, in: file, from: hint, limit: limit, damage: kept.damage)?.position ?? limit
+        let tail = try rebuildTail(of: kept, file: file, to: position)
+        let producers = try replays(cutAt: tail.nextOffset) ? replay(upTo: tail, now: now) : nil
+        return PreparedCut(offset: offset, generation: generation, tail: tail, producers: producers)
+    }
+
+    /// Answers the new end; nil if the log begins above the offset.
+    private func cut(to offset: Offset, _ prepared: PreparedCut?, _ now: Timestamp) throws(LogError) -> Offset? {
         // All that is read comes first: an error that passes must find nothing changed.
-        var segment = try rebuildTail(of: kept, file: file, to: position)
-        segment.file = file
-        let end = segment.nextOffset
-        var journal = state.withLock { $0.journal }
-        let replayed = try end < journal.start ? replay(upTo: end, tail: segment, now: now) : nil
+        var (journal, generation) = state.withLock { ($0.journal, $0.generation) }
+        let holds = prepared.map {
+            $0.offset == offset && $0.generation == generation && offset >= logStartOffset
+                && ($0.producers != nil || $0.tail.nextOffset >= journal.start)
+        }
+        guard let cut = try holds == true ? prepared : readCut(to: offset, now: now) else { return nil }
+        let (index, segments) = state.withLock { ($0.segmentIndex(for: cut.tail.baseOffset), $0.segments) }
+        let (file, end, later) = (files.log(of: cut.tail), cut.tail.nextOffset, segments[(index + 1)...])
         let stale = try storedSnapshots().filter { $0 > end }
 
         state.withLock { $0.isExchanging = true }
         defer { state.withLock { $0.isExchanging = false } }
         // Newest first, so that a crash in between leaves a log without holes.
         do {
-            for base in bases[(index + 1)...].reversed() { try files.removeAll(of: base) }
+            for segment in later.reversed() { try files.removeAll(of: segment.baseOffset) }
             // Before the cut: a segment that came back would not be told from one whose predecessor lost its end.
-            if index < bases.count - 1 { try storage.secureDirectory(directory) }
-            try files.removeIndexes(of: kept.baseOffset)
-            if kept.size > 0 || index < bases.count - 1 {
-                try file.truncate(to: Int64(position))
+            if !later.isEmpty { try storage.secureDirectory(directory) }
+            try files.removeIndexes(of: cut.tail.baseOffset)
+            if segments[index].size > 0 || !later.isEmpty {
+                try file.truncate(to: Int64(cut.tail.size))
                 // Otherwise what is cut could come back behind what is appended in its place.
                 try file.secure()
             }
@@ -133,9 +156,13 @@ extension PartitionLog {
             state.reshape()
             state.isCleaningStale? = true
             state.sealed.removeSubrange(index...)
-            state.activate(segment)
-            if let replayed { state.producers = replayed } else { state.producers.undo(from: end, by: &journal) }
-            state.journal = replayed == nil ? journal : ProducerJournal(start: end)
+            state.activate(cut.tail)
+            if let replayed = cut.producers {
+                state.producers = replayed
+            } else {
+                state.producers.undo(from: end, by: &journal)
+            }
+            state.journal = cut.producers == nil ? journal : ProducerJournal(start: end)
             // The batch that held the log's start went as a whole.
             state.logStartOffset = min(state.logStartOffset, end)
             state.recoveryPoint = min(state.recoveryPoint, end)
@@ -154,8 +181,7 @@ extension PartitionLog {
         of kept: Segment, file: any StorageFile, to position: Int
     ) throws(LogError) -> Segment {
         var segment = kept
-        segment.size = position
-        segment.indexesAreWritten = false
+        (segment.file, segment.size, segment.indexesAreWritten) = (file, position, false)
         segment.damage.removeAll { $0.positions.lowerBound >= position }
         segment.offsetIndex?.truncate(toPosition: position)
         // From the last entry on, what follows is read again: it gives the end, what the next entry counts from, and timestamps
@@ -183,17 +209,17 @@ extension PartitionLog {
         return segment
     }
 
-    /// The producers as of `end`: from the newest snapshot that is usable, and the batches after it.
-    private func replay(upTo end: Offset, tail: Segment, now: Timestamp) throws(LogError) -> ProducerStateTable {
+    /// The producers at the end of `tail`: from the newest snapshot that is usable, and the batches after it.
+    private func replay(upTo tail: Segment, now: Timestamp) throws(LogError) -> ProducerStateTable {
         let (snapshots, pending, configuration, known) = state.withLock { state in
             (state.continuedSnapshots, state.pendingSnapshots, state.configuration, state.sealed)
         }
         let sources = known.filter { $0.baseOffset < tail.baseOffset } + (tail.size > 0 ? [tail] : [])
         do {
             return try ProducerReplay(files: files, configuration: configuration, now: now).run(
-                fromSnapshotUpTo: end, snapshots: snapshots, pending: pending, segments: sources
+                fromSnapshotUpTo: tail.nextOffset, snapshots: snapshots, pending: pending, segments: sources
             ).producers
-        } catch { throw readFailure(error, at: end) }
+        } catch { throw readFailure(error, at: tail.nextOffset) }
     }
 
     private func restart(at offset: Offset, in epoch: LeaderEpoch = -1, now: Timestamp) throws(LogError) {

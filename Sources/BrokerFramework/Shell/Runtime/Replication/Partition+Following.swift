@@ -208,21 +208,21 @@ extension Partition {
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.
     func cut(epoch: LeaderEpoch, end: Offset, askedAt asked: FollowedEnd) throws(LogError) {
-        try log.prepareCut()
+        func place() -> Offset? {
+            let own = log.endOffset(for: epoch)
+            return state.withLock { $0.replica.divergence(leaders: (epoch, end), own: (own.epoch, own.endOffset)) }
+        }
+        guard followedEnd?.leaderEpoch == asked.leaderEpoch, let expected = place() else { return }
+        let prepared = try log.prepareCut(to: expected, now: world.wallTime())
         // The controller's thread waits for the rest, should the leader change again.
         _ = try whileFollowing(from: asked) { () throws(LogError) in
-            let own = log.endOffset(for: epoch)
+            guard let cut = place() else { return }
             let committed = log.highWatermark
-            let (cut, isCountedOn) = tell {
-                (
-                    $0.diverged(leaders: (epoch, end), own: (own.epoch, own.endOffset)),
-                    $0.partition.countedOn.contains($0.id)
-                )
-            }
-            guard let cut else { return }
+            tell { $0.truncated(to: cut) }
+            let isCountedOn = state.withLock { $0.replica.partition.countedOn.contains($0.replica.id) }
             // The leader may have let go of the tombstones and markers among those, and they end records that would stay.
             let beginsAgain = cut < committed && !isCountedOn && settings.plugins.rewritesRecords
-            try truncate(to: beginsAgain ? 0 : cut)
+            try truncate(to: beginsAgain ? 0 : cut, as: prepared)
             if beginsAgain { state.withLock { $0.isNewCopy = true } }
             // Where there was nothing to cut, the same question would get the same answer for ever.
             let isStuck = log.logEndOffset == asked.log.offset
@@ -232,22 +232,24 @@ extension Partition {
 
     /// After a crash something may be missing in the middle: it is copied from the leader that has answered, with all behind it. May block.
     func mendGap(askedAt asked: FollowedEnd) throws(LogError) {
+        let gap = log.gap ?? 0
+        let prepared = try gap > log.logStartOffset ? log.prepareCut(to: gap, now: world.wallTime()) : nil
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             guard let gap = log.gap else { return }
             // Where nothing stays, nor does its start, which may be of a history that was given up.
-            try truncate(to: gap > log.logStartOffset ? gap : 0)
+            try truncate(to: gap > log.logStartOffset ? gap : 0, as: prepared)
             log.settleGap()
         }
     }
 
-    private func truncate(to offset: Offset) throws(LogError) {
+    private func truncate(to offset: Offset, as prepared: PreparedCut? = nil) throws(LogError) {
         let (trusted, committed) = (log.recoveryPoint, log.highWatermark)
         // What it knows of producers from below its start may be ended by a marker that no leader has any more.
         if offset == log.logStartOffset, offset < log.logEndOffset, settings.plugins.rewritesRecords {
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
         }
         // The batch that holds the offset goes as a whole.
-        let end = try log.truncate(to: offset, now: world.wallTime())
+        let end = try log.truncate(to: offset, as: prepared, now: world.wallTime())
         tell { $0.truncated(to: end) }
         logs.truncated(log, to: end)
         // What is appended from now on is not durable, though it may lie below the point that the checkpoint has. What fails is
