@@ -87,7 +87,7 @@ struct ProducerJournalTests {
             }
             try append(0..<20, of: 7)
             if replays { commit() }
-            let prepared = try prepares ? #require(try log.prepareCut(to: 10, now: 0)) : nil
+            let prepared = try prepares ? log.prepareCut(to: 10, now: 0) : nil
             switch meanwhile {
             case .nothing: break
             case .append: try append(0..<5, of: 8)

@@ -116,8 +116,7 @@ package struct LogInspector {
         while true {
             switch try scanner.next() {
             case .end: return
-            case .broken(let reason, let position):
-                return tell(problem("byte \(position) of \(size): \(reason)"))
+            case .broken(let reason, let position): return tell(problem("byte \(position) of \(size): \(reason)"))
             case .batch(let header, let position):
                 let bytes = try scanner.bytes(of: header, at: position)
                 tell(Self.line(header, position))

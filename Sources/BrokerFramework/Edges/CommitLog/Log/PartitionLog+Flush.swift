@@ -180,15 +180,10 @@ extension PartitionLog {
         state.lastFlush = now
         state.snapshotsLackRoom = work.snapshotsLackRoom
         if state.active.baseOffset == work.stale { state.active.hasStaleIndexes = false }
-        for segment in work.sealedToIndex {
-            if let index = state.sealedIndex(of: segment.baseOffset) {
-                state.sealed[index].indexesAreWritten = true
-            }
+        for index in work.sealedToIndex.compactMap({ state.sealedIndex(of: $0.baseOffset) }) {
+            state.sealed[index].indexesAreWritten = true
         }
-        for snapshot in work.snapshots where !state.snapshots.contains(snapshot.offset) {
-            state.snapshots.append(snapshot.offset)
-        }
-        state.snapshots.sort()
+        if !work.snapshots.isEmpty { state.snapshots = Set(state.snapshots + work.snapshots.map(\.offset)).sorted() }
         state.pendingSnapshots.removeAll { pending in work.snapshots.contains { $0.offset == pending.offset } }
     }
 
@@ -264,9 +259,7 @@ extension PartitionLog {
             try state.cutTornTail()
             return (state.active, state.configuration.preallocate)
         }
-        do {
-            if let file = active.file, preallocates { try file.truncate(to: Int64(active.size)) }
-        } catch { throw fail(error) }
+        do { if preallocates { try active.file?.truncate(to: Int64(active.size)) } } catch { throw fail(error) }
         _ = try flush(upTo: .max, now: now, durably: durably)
         guard state.withLock({ $0.pendingSnapshots.isEmpty && !$0.epochsAreDirty }) else {
             // A log that is in order is not read again, so what is missing would be forgotten.

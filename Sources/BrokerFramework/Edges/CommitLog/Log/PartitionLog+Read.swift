@@ -115,9 +115,7 @@ extension PartitionLog {
             guard index < state.sealed.count else {
                 return try state.active.plan(offset, bound, recent: state.recent, generation: state.generation)
             }
-            if state.sealed[index].file == nil {
-                state.sealed[index].file = storage.file(files.path(state.sealed[index].baseOffset, .log))
-            }
+            if state.sealed[index].file == nil { state.sealed[index].file = files.log(of: state.sealed[index]) }
             return try state.sealed[index].plan(offset, bound, recent: nil, generation: state.generation)
         }
     }

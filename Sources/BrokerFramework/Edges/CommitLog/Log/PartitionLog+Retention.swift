@@ -56,16 +56,13 @@ extension PartitionLog {
                 reserve.lend(to: directory) { _ = try? flush(upTo: 0, now: time) }
             }
         }
-        while true {
-            let some: DeletedFiles
-            do { some = try deleteFewSegments(below: offset, makesRoom: makesRoom) } catch {
-                if all.isEmpty { throw error }
-                return all
+        do {
+            while case let some = try deleteFewSegments(below: offset, makesRoom: makesRoom), !some.isEmpty {
+                all.paths += some.paths
+                all.byteCount += some.byteCount
             }
-            guard !some.isEmpty else { return all }
-            all.paths += some.paths
-            all.byteCount += some.byteCount
-        }
+        } catch { if all.isEmpty { throw error } }
+        return all
     }
 
     /// Who appends waits meanwhile, on a network thread: there may be thousands of segments.
@@ -97,9 +94,7 @@ extension PartitionLog {
 
     /// Unlinks what `deleteSegments(below:)` renamed. May block.
     package func unlink(_ files: DeletedFiles) throws(LogError) {
-        do throws(StorageError) {
-            for path in files.paths { try storage.remove(path) }
-        } catch { throw fail(error) }
+        do { for path in files.paths { try storage.remove(path) } } catch { throw fail(error) }
     }
 
     /// Sees to it that the log's end survives whatever becomes of the sealed segments: an empty file stands for it until

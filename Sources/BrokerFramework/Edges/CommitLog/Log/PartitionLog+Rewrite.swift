@@ -100,7 +100,7 @@ extension PartitionLog {
     private func exchange(_ segment: Segment, for old: [Segment]) throws(LogError) -> DeletedFiles {
         defer { state.withLock { $0.isExchanging = false } }
         let deleted: DeletedFiles
-        let path = files.path(segment.baseOffset, .log)
+        let (base, path) = (segment.baseOffset, files.path(segment.baseOffset, .log))
         do throws(StorageError) {
             deleted = try rename(old)
             try storage.rename(path + ".swap", to: path)
@@ -109,9 +109,7 @@ extension PartitionLog {
             throw fail(StorageError(.failed, error.message))
         }
         state.withLock { state in
-            if let index = state.sealedIndex(of: segment.baseOffset) {
-                state.sealed[index].file = storage.file(path)
-            }
+            if let index = state.sealedIndex(of: base) { state.sealed[index].file = storage.file(path) }
             state.isExchanging = false
             state.reshape()
         }
@@ -119,9 +117,7 @@ extension PartitionLog {
             let areWritten = try files.writeIndexesIfThereIsRoom(of: segment)
             try storage.secureDirectory(directory)
             state.withLock { state in
-                if let index = state.sealedIndex(of: segment.baseOffset) {
-                    state.sealed[index].indexesAreWritten = areWritten
-                }
+                if let index = state.sealedIndex(of: base) { state.sealed[index].indexesAreWritten = areWritten }
             }
         } catch {
             guard error.passes else { throw fail(error) }

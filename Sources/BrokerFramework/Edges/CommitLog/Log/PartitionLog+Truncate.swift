@@ -155,8 +155,11 @@ extension PartitionLog {
         state.withLock { state in
             state.reshape()
             state.isCleaningStale? = true
+            // A reader may have got it since the segment was copied.
+            let lease = state.segment(at: index).lease
             state.sealed.removeSubrange(index...)
             state.activate(cut.tail)
+            state.active.lease = lease
             if let replayed = cut.producers {
                 state.producers = replayed
             } else {

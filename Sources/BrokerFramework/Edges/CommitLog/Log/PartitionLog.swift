@@ -158,8 +158,7 @@ package final class PartitionLog: Sendable {
             // The clock may have been set back.
             let age = max(now - state.lastFlush, state.lastFlush - now)
             return unflushed > 0
-                && (unflushed >= state.configuration.flushMessages
-                    || age >= state.configuration.flushMilliseconds)
+                && (unflushed >= state.configuration.flushMessages || age >= state.configuration.flushMilliseconds)
         }
     }
 

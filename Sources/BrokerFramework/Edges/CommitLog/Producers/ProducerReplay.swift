@@ -59,10 +59,7 @@ struct ProducerReplay {
             }
             outcome.unusable.append(offset)
         }
-        if let newestPending {
-            outcome.producers = newestPending.producers
-            outcome.snapshot = newestPending.offset
-        }
+        if let newestPending { (outcome.producers, outcome.snapshot) = (newestPending.producers, newestPending.offset) }
         return outcome
     }
 }

@@ -92,8 +92,7 @@ struct BatchScanner {
                 let magic: Int8 = raw.bigEndian(at: RecordBatchHeader.Position.magic)
                 let length: Int32 = raw.bigEndian(at: RecordBatchHeader.Position.batchLength)
                 // Formats 0 and 1 have their magic and length at the same places; zeros are no batch of format 0.
-                if magic != RecordBatchHeader.magic && length > 0 { throw .unsupportedMagic(magic) }
-                if magic != RecordBatchHeader.magic { throw .badLength(length) }
+                if magic != RecordBatchHeader.magic { throw length > 0 ? .unsupportedMagic(magic) : .badLength(length) }
             }
             guard let header = RecordBatchHeader(raw) else {
                 throw .truncated(needed: RecordBatchHeader.byteCount, available: raw.count)
