@@ -14,6 +14,7 @@ struct ProducerJournalTests {
         var chance = SeededChance(seed: seed)
         let configuration = smallSegments { $0.indexIntervalBytes = 300 }
         let log = try open(MemoryStorageBackend(), configuration)
+        _ = PartitionLog.limitProducers(of: [log], to: 100_000)
         var kept: [ByteBuffer] = []
         for _ in 0..<30 {
             for _ in 0..<chance.number(1...12) {
@@ -54,17 +55,27 @@ struct ProducerJournalTests {
     func `a cut reads the producers again where the journal does not reach`(reason: Reason) throws {
         let storage = MemoryStorageBackend()
         var log = try open(storage, LogConfiguration())
+        _ = PartitionLog.limitProducers(of: [log], to: reason == .tooLittleMemory ? 100 : 100_000)
         if reason == .committed { log.highWatermark = 90 }
         for sequence in 0..<(reason == .tooMany ? 5000 : 100) as Range<Int32> {
             try log.append(batch(producer: 7, producerEpoch: 0, sequence: sequence))
         }
-        if reason == .tooLittleMemory { _ = PartitionLog.limitProducers(of: [log], to: 100) }
         if reason == .opened { log = try open(storage, LogConfiguration()) }
         #expect(log.replays(cutAt: 10))
         log.highWatermark = try log.truncate(to: 10, now: 0)
         #expect(log.activeProducers.map(\.lastSequence) == [9])
         try log.append(batch(producer: 7, producerEpoch: 0, sequence: 10))
         #expect([9, 10].map(log.replays(cutAt:)) == [true, false])
+    }
+
+    @Test func `a cut that would not replay does not come to while it waits`() throws {
+        let log = try open(MemoryStorageBackend(), LogConfiguration())
+        _ = PartitionLog.limitProducers(of: [log], to: 100_000)
+        for id in 0..<100 as Range<ProducerID> { try log.append(batch(producer: id, producerEpoch: 0, sequence: 0)) }
+        log.highWatermark = 60
+        let before = [59, 60].map(log.replays(cutAt:))
+        _ = PartitionLog.limitProducers(of: [log], to: 100)
+        #expect(before == [true, false] && [59, 60].map(log.replays(cutAt:)) == before)
     }
 
     enum Meanwhile: CaseIterable {
@@ -85,6 +96,7 @@ struct ProducerJournalTests {
                 _ = PartitionLog.limitProducers(of: [log], to: 1000)
                 log.highWatermark = 0
             }
+            _ = PartitionLog.limitProducers(of: [log], to: 1000)
             try append(0..<20, of: 7)
             if replays { commit() }
             let prepared = try prepares ? log.prepareCut(to: 10, now: 0) : nil

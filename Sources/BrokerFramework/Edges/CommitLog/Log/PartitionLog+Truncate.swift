@@ -27,16 +27,14 @@ extension PartitionLog {
         try writer.withLock { _ throws(LogError) in
             try checkUsable()
             if offset >= logEndOffset { return logEndOffset }
-            if let end = try flusher.withLock({ _ throws(LogError) in try cut(to: offset, prepared, now) }) {
-                return end
-            }
-            try restart(at: offset, now: now)
-            return offset
+            let end = try flusher.withLock { _ throws(LogError) in try cut(to: offset, prepared, now) }
+            if end == nil { try restart(at: offset, now: now) }
+            return end ?? offset
         }
     }
 
     /// Whether a cut there reads the last segment again for its producers, which takes a processor and up to 60 MB.
-    package func replays(cutAt offset: Offset) -> Bool { state.withLock { offset < $0.journal.start } }
+    package func replays(cutAt end: Offset) -> Bool { end < max(highWatermark, state.withLock { $0.journal.start }) }
 
     /// Does without any lock what may take long of a cut: it reads, and waits for the disk so that the cut's fsync has little to write.
     package func prepareCut(to offset: Offset, now: Timestamp) throws(LogError) -> PreparedCut? {
@@ -160,12 +158,9 @@ extension PartitionLog {
             state.sealed.removeSubrange(index...)
             state.activate(cut.tail)
             state.active.lease = lease
-            if let replayed = cut.producers {
-                state.producers = replayed
-            } else {
-                state.producers.undo(from: end, by: &journal)
-            }
-            state.journal = cut.producers == nil ? journal : ProducerJournal(start: end)
+            if let replayed = cut.producers { (state.producers, journal) = (replayed, ProducerJournal(start: end)) }
+            state.producers.undo(from: end, by: &journal)
+            state.journal = journal
             // The batch that held the log's start went as a whole.
             state.logStartOffset = min(state.logStartOffset, end)
             state.recoveryPoint = min(state.recoveryPoint, end)
@@ -201,8 +196,7 @@ extension PartitionLog {
             if at == 0 { segment.rollTimestamp = header.maxTimestamp }
         }
         end = max(end, segment.damage.last?.offsets.upperBound ?? end)
-        segment.bytesSinceIndexEntry = bytesSince
-        segment.nextOffset = end
+        (segment.bytesSinceIndexEntry, segment.nextOffset) = (bytesSince, end)
         segment.timeIndex?.truncate(to: kept.relative(end))
         if let last = segment.timeIndex?.entries.last, last.timestamp >= largest.timestamp {
             largest = (last.timestamp, kept.baseOffset + Offset(last.relativeOffset))
@@ -253,14 +247,12 @@ extension PartitionLog {
                 state.sealed = []
                 state.activate(Segment(baseOffset: offset, created: now))
                 state.active.file = file
-                state.logStartOffset = offset
-                state.recoveryPoint = offset
+                (state.logStartOffset, state.recoveryPoint) = (offset, offset)
                 (state.producers, state.journal) = (ProducerStateTable(), ProducerJournal(start: offset))
                 state.epochs = LeaderEpochs()
                 state.epochs.assign(epoch, startOffset: offset)
                 state.epochsAreDirty = true
-                state.snapshots = []
-                state.pendingSnapshots = []
+                (state.snapshots, state.pendingSnapshots) = ([], [])
                 state.hasTornTail = false
             }
             try writeEpochs(removing: old)

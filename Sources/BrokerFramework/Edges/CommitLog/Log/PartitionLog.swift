@@ -254,7 +254,7 @@ package final class PartitionLog: Sendable {
         return try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
             let result = try state.withLock { state throws(LogError) in
-                defer { if !state.journal.entries.isEmpty { state.journal.forget(below: highWatermark) } }
+                defer { state.journal.forget(below: highWatermark, keeping: state.journal.limit) }
                 return try append(&state)
             }
             if let result { return result }
@@ -416,7 +416,12 @@ package final class PartitionLog: Sendable {
     /// - Returns: how many each may keep; nil if none had more.
     package static func limitProducers(of logs: [PartitionLog], to limit: Int) -> Int? {
         let entryLimit = min(max(8, limit / 8 / max(1, logs.count)), 2048)
-        for log in logs { log.state.withLock { $0.journal.forget(below: log.highWatermark, limit: entryLimit) } }
+        for log in logs {
+            log.state.withLock { state in
+                state.journal.limit = entryLimit
+                state.journal.forget(below: log.highWatermark)
+            }
+        }
         guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
         let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }

@@ -42,15 +42,17 @@ extension Router {
     ) throws(PartitionError) {
         var offset = start
         while offset < end {
-            let batches: [RecordBatch]
+            var (batches, damage): ([RecordBatch], String?) = ([], nil)
             do throws(LogError) {
-                batches = try intake.log.soundBatches(from: offset, maxBytes: 128 << 10, upperBound: end) {
-                    reason in
-                    logger.error(
-                        "an intake is damaged; records there that had not reached their partitions are lost",
-                        metadata: ["sentTo": "\(source)", "offset": "\(offset)", "reason": "\(reason)"])
-                }
+                batches = try intake.log.soundBatches(from: offset, maxBytes: 1 << 17, upperBound: end) { damage = $0 }
             } catch { throw PartitionError(error) }
+            // The log may have been cut and filled anew by then.
+            if isOver { throw PartitionError(.notLeaderOrFollower) }
+            if let damage {
+                logger.error(
+                    "an intake is damaged; records there that had not reached their partitions are lost",
+                    metadata: ["sentTo": "\(source)", "offset": "\(offset)", "reason": "\(damage)"])
+            }
             guard let last = batches.last, last.header.nextOffset > offset else { return }
             for batch in batches where batch.header.nextOffset > offset {
                 guard try body(batch) else { return }
