@@ -16,6 +16,7 @@ extension LogRecoveryTests {
             try log.append(batch(1))
         }
         try log.flush(now: 0)
+        log.highWatermark = log.logEndOffset
         try log.removeOldSnapshots()
         _ = try log.deleteSegments(below: 1)
         let again = try reopen(clean: false, recoveryPoint: 0)

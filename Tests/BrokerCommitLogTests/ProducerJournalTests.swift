@@ -78,6 +78,22 @@ struct ProducerJournalTests {
         #expect(before == [true, false] && [59, 60].map(log.replays(cutAt:)) == before)
     }
 
+    @Test func `a producer's batches are not deleted for a snapshot that a cut may take away`() throws {
+        let storage = MemoryStorageBackend()
+        let first = try open(storage, LogConfiguration())
+        // Rolls that outrun flushes leave the oldest segment without a snapshot.
+        for id in [7, 8, 8, 8] as [ProducerID] {
+            try first.append(batch(producer: id, producerEpoch: 0, sequence: Int32(first.logEndOffset)))
+            try first.roll(now: 0)
+        }
+        try first.flush(now: 0)
+        let log = try open(storage, LogConfiguration(), facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 4))
+        log.highWatermark = 2
+        _ = try log.deleteSegments(below: 1)
+        try log.truncate(to: 2, now: 0)
+        #expect(log.activeProducers.map(\.producerID) == [7, 8])
+    }
+
     enum Meanwhile: CaseIterable {
         case nothing, append, roll, cut, deletion, commit
     }

@@ -200,16 +200,16 @@ extension PartitionLog {
         }
     }
 
-    /// Removes producer snapshots but the newest, and those at the bases of segments: without its own, a segment that is recovered
-    /// or has lost its indexes needs the whole log read. May block.
+    /// Removes producer snapshots but the newest, the newest that is committed, and those at the bases of segments: without its
+    /// own, a segment that is recovered or has lost its indexes needs the whole log read. May block.
     ///
     /// - Parameter rewritten: all below it go. They may tell of transactions whose markers are about to be removed.
     package func removeOldSnapshots(below rewritten: Offset = 0) throws(LogError) {
         let old: Set<Offset> = state.withLock { state in
             state.pendingSnapshots.removeAll { $0.offset < rewritten }
-            let old = Set(
-                state.snapshots.dropLast().filter { $0 != state.active.baseOffset && state.sealedIndex(of: $0) == nil }
-                    + state.snapshots.filter { $0 < rewritten })
+            let all = state.snapshots
+            let kept: [Offset?] = [all.last, all.last { $0 <= highWatermark }, state.active.baseOffset]
+            let old = Set(all.filter { $0 < rewritten || !kept.contains($0) && state.sealedIndex(of: $0) == nil })
             state.snapshots.removeAll(where: old.contains)
             return old
         }

@@ -68,9 +68,9 @@ extension PartitionLog {
     }
 
     /// A lookup can take longer than a client needs to have the next segment deleted, and would hold its thread for ever.
-    private func lookUp(_ look: () throws(LogError) -> FoundOffset?) throws(LogError) -> FoundOffset? {
+    func lookUp<Found>(_ look: () throws(LogError) -> Found?) throws(LogError) -> Found? {
         var count = 0
-        return try undisturbed { () throws(LogError) -> FoundOffset? in
+        return try undisturbed { () throws(LogError) -> Found? in
             count += 1
             guard count <= 4 else { throw .notNow(reason: "\(partition) is being cleaned; ask again") }
             return try look()

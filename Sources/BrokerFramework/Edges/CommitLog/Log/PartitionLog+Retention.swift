@@ -41,7 +41,7 @@ extension PartitionLog {
 
     /// Takes the sealed segments that end at or below `offset` out of the log, raises its start to the first offset that is
     /// left, and renames their files to `.deleted`. Where there are producers with ids, it takes only what lies before the
-    /// last snapshot of them, which the next flush writes. May block.
+    /// last committed snapshot of them, which the next flush writes. May block.
     ///
     /// - Parameter makesRoom: whether they go without a snapshot that finds no room. Not where their records live on elsewhere: a
     ///   producer that is forgotten has its repeats stored again. Nor, on a disk with a reserve, where routers have written.
@@ -73,9 +73,9 @@ extension PartitionLog {
                 try state.checkUsable()
                 if state.isCleaningStale == true || state.active.file == nil { return [] }
                 // How far producers are is known from their batches, or from a snapshot behind them: batches go when that is
-                // written, or has found no room, which they then make.
+                // written and no cut takes it away, or has found no room, which they then make.
                 let isKnown = state.producers.producers.isEmpty || makesRoom && state.snapshotsLackRoom
-                let known = isKnown ? .max : state.snapshots.last ?? -1
+                let known = isKnown ? .max : state.snapshots.last { $0 <= max(offset, highWatermark) } ?? -1
                 return Array(state.sealed.prefix(8).prefix { $0.nextOffset <= min(offset, known) })
             }
             guard !doomed.isEmpty else { return DeletedFiles() }

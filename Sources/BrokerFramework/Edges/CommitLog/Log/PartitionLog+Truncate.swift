@@ -43,7 +43,7 @@ extension PartitionLog {
             if error.code != .notFound { throw fail(error) }
         }
         // What cannot be read may not be needed after all; if it is, the cut says so.
-        return try? undisturbed { () throws(LogError) in try readCut(to: offset, now: now) }
+        return try lookUp { try? readCut(to: offset, now: now) }
     }
 
     /// Removes everything; the log begins and ends at `offset`. May block. The rule about the recovery point is that

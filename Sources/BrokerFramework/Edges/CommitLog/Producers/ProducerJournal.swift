@@ -15,6 +15,6 @@ struct ProducerJournal: Sendable {
         let dropped = max(entries.partitioningIndex { $0.lastOffset >= highWatermark }, entries.count - count)
         guard dropped > 0, 2 * dropped >= entries.count else { return }
         start = entries[dropped - 1].lastOffset + 1
-        if entries.capacity > 16 { entries = Array(entries[dropped...]) } else { entries.removeFirst(dropped) }
+        if entries.capacity > 2 { entries = Array(entries[dropped...]) } else { entries.removeFirst(dropped) }
     }
 }
