@@ -19,6 +19,7 @@ extension PartitionLog {
     /// `recovery-point-offset-checkpoint` before it appends again: what is appended is not durable, though it may lie
     /// below the point that the checkpoint has.
     ///
+    /// - Parameter prepared: from `prepareCut(to:now:)`; where it no longer holds, the log is read again under its locks.
     /// - Returns: the log's new end; nothing happens if it ends at or before `offset`.
     /// - Throws: the log is as it was then, or offline.
     @discardableResult
