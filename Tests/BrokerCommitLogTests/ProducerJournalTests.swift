@@ -94,6 +94,23 @@ struct ProducerJournalTests {
         #expect(log.activeProducers.map(\.producerID) == [7, 8])
     }
 
+    @Test func `a cut that takes the last snapshot away forgets no producer whose batches are deleted`() throws {
+        let storage = MemoryStorageBackend()
+        var log = try open(storage, LogConfiguration())
+        for id in [7, 8, 8, 8] as [ProducerID] {
+            try log.append(batch(producer: id, producerEpoch: 0, sequence: Int32(log.logEndOffset)))
+            try log.roll(now: 0)
+        }
+        try log.flush(now: 0)
+        log.highWatermark = 4
+        _ = try log.deleteSegments(below: 1)
+        try log.truncate(to: 2, now: 0)
+        #expect(log.activeProducers.map(\.producerID) == [7, 8])
+        try log.flush(now: 0)
+        log = try open(storage, LogConfiguration())
+        #expect(log.activeProducers.map(\.producerID) == [7, 8])
+    }
+
     enum Meanwhile: CaseIterable {
         case nothing, append, roll, cut, deletion, commit
     }

@@ -200,12 +200,13 @@ struct LogState: ~Copyable, Sendable {
 
     func segment(at index: Int) -> Segment { index < sealed.count ? sealed[index] : active }
 
+    /// The next flush writes the producers as they are now.
+    mutating func snapshotSoon() { pendingSnapshots = [PendingSnapshot(offset: logEndOffset, producers: producers)] }
+
     mutating func forgetIdleProducers(keeping count: Int) {
         producers.forgetIdle(keeping: count)
         // No stop writes that one again, and the next start would read them all.
-        if active.size == 0, snapshots.last == logEndOffset, pendingSnapshots.isEmpty {
-            pendingSnapshots = [PendingSnapshot(offset: logEndOffset, producers: producers)]
-        }
+        if active.size == 0, snapshots.last == logEndOffset, pendingSnapshots.isEmpty { snapshotSoon() }
         for index in pendingSnapshots.indices {
             if pendingSnapshots[index].offset == logEndOffset {
                 // As every log has after a crash: they go on sharing one table.

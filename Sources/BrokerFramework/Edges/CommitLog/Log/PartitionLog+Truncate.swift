@@ -170,6 +170,9 @@ extension PartitionLog {
             state.hasTornTail = false
             state.snapshots.removeAll { $0 > end }
             state.pendingSnapshots.removeAll { $0.offset > end }
+            // Those may have been all that told of producers whose batches are deleted.
+            let isUntold = state.firstBase > 0 && state.continuedSnapshots.isEmpty && state.pendingSnapshots.isEmpty
+            if isUntold, !state.producers.producers.isEmpty { state.snapshotSoon() }
         }
         try writeEpochs(removing: stale)
         return end
@@ -214,9 +217,11 @@ extension PartitionLog {
         }
         let sources = known.filter { $0.baseOffset < tail.baseOffset } + (tail.size > 0 ? [tail] : [])
         do {
-            return try ProducerReplay(files: files, configuration: configuration, now: now).run(
+            var producers = try ProducerReplay(files: files, configuration: configuration, now: now).run(
                 fromSnapshotUpTo: tail.nextOffset, snapshots: snapshots, pending: pending, segments: sources
             ).producers
+            producers.recallDeleted(below: (sources.first ?? tail).baseOffset, from: state.withLock { $0.producers })
+            return producers
         } catch { throw readFailure(error, at: tail.nextOffset) }
     }
 

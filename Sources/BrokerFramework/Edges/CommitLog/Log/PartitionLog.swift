@@ -253,12 +253,16 @@ package final class PartitionLog: Sendable {
         defer { if isLarge { largeAppendCount.subtract(1, ordering: .relaxed) } }
         return try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
-            let result = try state.withLock { state throws(LogError) in
-                defer { state.journal.forget(below: highWatermark, keeping: state.journal.limit) }
-                return try append(&state)
-            }
-            if let result { return result }
+            if let result = try attempt(append) { return result }
             return try writeAside(now: now, append, while: isWanted)
+        }
+    }
+
+    @inline(__always)
+    private func attempt(_ append: Append) throws(LogError) -> AppendResult? {
+        try state.withLock { state throws(LogError) in
+            defer { state.journal.forget(below: highWatermark, keeping: state.journal.limit) }
+            return try append(&state)
         }
     }
 
@@ -278,9 +282,7 @@ package final class PartitionLog: Sendable {
                     throw state.withLock { $0.failWriting(error, at: now) }
                 }
             }
-            guard let result = try state.withLock({ state throws(LogError) in try append(&state) }) else {
-                throw .closed
-            }
+            guard let result = try attempt(append) else { throw .closed }
             return result
         } catch {
             // The next append would cut it under the lock.

@@ -90,9 +90,8 @@ struct ProducerAppend {
         producer.transactionStart = nil
         producer.coordinatorEpoch = marker.coordinatorEpoch
         producer.lastTimestamp = header.maxTimestamp
-        note(
-            Change(
-                producer: producer, lastOffset: header.lastOffset, raisesEpoch: strictness == .nextEpoch, ended: ended))
+        let raisesEpoch = strictness == .nextEpoch
+        note(Change(producer: producer, lastOffset: header.lastOffset, raisesEpoch: raisesEpoch, ended: ended))
     }
 
     private mutating func note(_ change: Change) {

@@ -124,6 +124,13 @@ package struct ProducerStateTable: Sendable {
         }
     }
 
+    /// Takes from a later table the producers whose batches were all deleted: reading the log does not find them.
+    mutating func recallDeleted(below firstBase: Offset, from later: ProducerStateTable) {
+        for producer in later.producers.values where (0..<firstBase).contains(producer.lastOffset) {
+            if producers[producer.producerID] == nil { restore(producer) }
+        }
+    }
+
     /// Lets a producer go on with any sequence number.
     mutating func letSkipAhead(_ id: ProducerID) { producers[id]?.maySkipAhead = true }
 

@@ -60,7 +60,11 @@ extension LogLoader {
         let outcome = try ProducerReplay(files: files, configuration: state.configuration, now: state.lastFlush).run(
             fromSnapshotUpTo: min(end, firstRead ?? end), snapshots: continued, pending: [], segments: sources)
         state.producers = outcome.producers
-        if outcome.snapshot == nil, let later = continued.filter({ $0 <= end }).max() { try recallDeleted(by: later) }
+        if outcome.snapshot == nil, state.firstBase > 0, let offset = continued.filter({ $0 <= end }).max(),
+            let later = try files.storage.readWhole(files.path(offset, .snapshot)).flatMap(ProducerSnapshot.decode)
+        {
+            state.producers.recallDeleted(below: state.firstBase, from: later)
+        }
         for index in state.sealed.indices
         where state.sealed[index].aborted == nil && state.sealed[index].offsetIndex != nil {
             state.sealed[index].aborted = outcome.aborted[state.sealed[index].baseOffset] ?? []
@@ -71,19 +75,6 @@ extension LogLoader {
         for offset in unusable { try files.storage.remove(files.path(offset, .snapshot)) }
         state.snapshots = state.snapshots.filter { !unusable.contains($0) }.sorted()
         // Batches stay until a snapshot behind them tells of their producers, and nobody may ever append another.
-        if !facts.wasClean, !state.producers.producers.isEmpty, state.snapshots.last != end {
-            state.pendingSnapshots = [LogState.PendingSnapshot(offset: end, producers: state.producers)]
-        }
-    }
-
-    /// Takes from a snapshot the producers whose batches were all deleted: reading the log does not find them.
-    private mutating func recallDeleted(by snapshot: Offset) throws(StorageError) {
-        let deleted = 0..<state.firstBase
-        guard !deleted.isEmpty, let bytes = try files.storage.readWhole(files.path(snapshot, .snapshot)),
-            let known = ProducerSnapshot.decode(bytes)
-        else { return }
-        for producer in known.list where deleted.contains(producer.lastOffset) {
-            if state.producers[producer.producerID] == nil { state.producers.restore(producer) }
-        }
+        if !facts.wasClean, !state.producers.producers.isEmpty, state.snapshots.last != end { state.snapshotSoon() }
     }
 }

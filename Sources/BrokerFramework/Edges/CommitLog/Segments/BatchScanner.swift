@@ -26,10 +26,7 @@ struct BatchScanner {
     ///   - limit: where to stop; bytes beyond do not count.
     ///   - pieceSize: how much to read at a time.
     init(_ file: any StorageFile, from position: Int, limit: Int, pieceSize: Int = 8192) {
-        self.file = file
-        self.position = position
-        self.limit = limit
-        self.pieceSize = pieceSize
+        (self.file, self.position, self.limit, self.pieceSize) = (file, position, limit, pieceSize)
     }
 
     /// The header at the position, which then moves behind the batch; only bytes up to the limit count.

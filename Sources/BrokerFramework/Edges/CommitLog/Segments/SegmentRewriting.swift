@@ -15,9 +15,7 @@ struct SegmentRewriting {
 
     /// - Parameter old: at least one.
     init(files: SegmentFiles, configuration: LogConfiguration, old: [Segment]) {
-        self.files = files
-        self.configuration = configuration
-        self.old = old
+        (self.files, self.configuration, self.old) = (files, configuration, old)
         segment = Segment(baseOffset: old[0].baseOffset, created: old[0].created)
     }
 

@@ -14,9 +14,7 @@ package struct Cleaner: Sendable {
     private let pace: CleaningPace
 
     init(_ config: LiveBrokerConfig, world: World, logger: Logger) {
-        self.config = config
-        self.world = world
-        self.logger = logger
+        (self.config, self.world, self.logger) = (config, world, logger)
         pace = CleaningPace(config, world: world)
     }
 
@@ -225,9 +223,9 @@ package struct Cleaner: Sendable {
 
 extension Partition {
     /// Whether its topic is known to want that still: a round may take hours, and one that has changed its role, or is cut off,
-    /// hears of no configs any more.
+    /// hears of no configs any more. Not before a cut, which would have to read the log again.
     fileprivate func isCleaned(by policy: ContainedCleanupPolicy) -> Bool {
-        !isGone && settings.plugins.judges(by: policy) && mayBeCleaned
+        !isGone && settings.plugins.judges(by: policy) && mayBeCleaned && !logs.expectsCut(of: topic)
     }
 
     var mayBeCleaned: Bool { !standstill.mayBeDeposed(at: world.monotonicNanoseconds()) || logs.lacksRoom() }

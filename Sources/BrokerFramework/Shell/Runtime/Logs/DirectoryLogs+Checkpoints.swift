@@ -59,6 +59,8 @@ extension DirectoryLogs {
         }
     }
 
+    func expectsCut(of partition: TopicPartition) -> Bool { state.withLock { $0.comingCuts[partition] != nil } }
+
     /// Whether no start takes anything of a log from `end` on for flushed, whatever is being written now.
     func isCutNoted(of partition: TopicPartition, at end: Offset) -> Bool {
         state.withLock { $0.comingCuts[partition] }.map { $0.isNoted && $0.end <= end } ?? false

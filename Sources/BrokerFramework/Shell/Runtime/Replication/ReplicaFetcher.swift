@@ -388,7 +388,7 @@ final class ReplicaFetcher: Sendable {
         cutAside(own.partition, holding: byteCount) { [self, own] () throws(LogError) in try append(own) }
     }
 
-    /// Each cut waits for the disk, and an election brings thousands: the other partitions are copied meanwhile, and topics take turns.
+    /// Each cut waits for the disk, and an election brings thousands: others are copied meanwhile, and topics take turns in each queue apart.
     ///
     /// - Parameter start: where the log parts from its leader's. Producers may wait for those, which go on together unless they replay.
     private func cutAside(
@@ -417,7 +417,7 @@ final class ReplicaFetcher: Sendable {
         }
         let queue = start == nil ? threads.copying.runLong : threads.cutting.run
         let replays = log.gap != nil || start.map(log.replays(cutAt:)) == true
-        cuts.hand(work, of: name.topic, to: replays ? threads.cutting.runLong : queue)
+        cuts.hand(work, of: "\(name.topic) \(replays) \(start == nil)", to: replays ? threads.cutting.runLong : queue)
     }
 
     private func failed(_ partition: Partition, _ error: LogError, _ byteCount: Int) {
