@@ -26,8 +26,8 @@ struct RoomTests {
         return true
     }
 
-    @Test(arguments: [(1, 409), (97, 16)])
-    mutating func `topics and their partitions fit into a quarter of the memory`(width: Int32, most: Int) throws {
+    @Test(arguments: [(1, 128), (97, 5)])
+    mutating func `topics and their partitions fit into a third of the memory`(width: Int32, most: Int) throws {
         for number in 0...most {
             let request = CreateTopicsRequest(topics: [.automatic("t\(number)", partitions: width)])
             let records = cluster.controller.createTopics(request, for: .asker(), generator: &cluster.generator).records

@@ -13,8 +13,8 @@ extension Controller {
         guard partitionCount <= 400_000 + spare else {
             throw KafkaError(.policyViolation, "A cluster can have 400000 partitions: delete topics to make room.")
         }
-        // A quarter of the memory: a partition that is used takes 2.5 KiB, and its topic three times as much.
-        let most = settings.memoryByteCount / (10 << 10)
+        // A third of the memory: a partition takes 11 KB with the few producers and uncommitted batches that it always remembers.
+        let most = settings.memoryByteCount / (32 << 10)
         guard partitionCount + 3 * topicCount <= most + spare else {
             throw KafkaError(
                 .policyViolation,
