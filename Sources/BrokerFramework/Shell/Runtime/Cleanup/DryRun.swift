@@ -41,10 +41,7 @@ struct DryRun {
                     return !wasCut
                 })
         else { return nil }
-        self.partition = partition
-        self.pass = pass
-        self.segments = segments
-        self.mayGoOn = mayGoOn
+        (self.partition, self.pass, self.segments, self.mayGoOn) = (partition, pass, segments, mayGoOn)
         isComplete = !wasCut
     }
 

@@ -113,8 +113,7 @@ package final class DirectoryLogs: Sendable {
         directory = opened.directory
         self.opened = opened
         pendingDeletes = PendingDeletes(world)
-        self.world = world
-        self.logger = logger
+        (self.world, self.logger) = (world, logger)
     }
 
     /// The log of a partition, opened if it is not. A partition that was never written costs no I/O, unless another of that

@@ -21,8 +21,7 @@ package final class Flusher: Sendable {
     package let durations = LatencyHistogram()
 
     package init(workers: any WorkThreads, world: World) {
-        self.workers = workers
-        self.world = world
+        (self.workers, self.world) = (workers, world)
         lanes = (0..<4).map { _ in SideLane(workers) }
     }
 

@@ -22,8 +22,7 @@ final class ReplicaFetcher: Sendable {
     private let answeredAt: Atomic<Int64>
 
     init(from source: NodeID, _ surroundings: ReplicaFetchers.Surroundings) {
-        self.source = source
-        self.surroundings = surroundings
+        (self.source, self.surroundings) = (source, surroundings)
         answeredAt = Atomic(surroundings.timers.now())
     }
 
@@ -417,7 +416,9 @@ final class ReplicaFetcher: Sendable {
         }
         let queue = start == nil ? threads.copying.runLong : threads.cutting.run
         let replays = log.gap != nil || start.map(log.replays(cutAt:)) == true
-        cuts.hand(work, of: "\(name.topic) \(replays) \(start == nil)", to: replays ? threads.cutting.runLong : queue)
+        let isShared = TopicName.kafkasInternalTopics.contains(name.topic)
+        let longQueue = isShared ? threads.coordinatorCuts.run : threads.cutting.runLong
+        cuts.hand(work, of: "\(name.topic) \(replays) \(start == nil)", to: replays ? longQueue : queue)
     }
 
     private func failed(_ partition: Partition, _ error: LogError, _ byteCount: Int) {

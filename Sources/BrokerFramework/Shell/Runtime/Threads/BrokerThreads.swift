@@ -29,6 +29,8 @@ struct BrokerThreads: Sendable {
     let copying: any WorkThreads
     /// For followers' cuts. An election brings thousands, and those that wait for the disk together share its flushes.
     let cutting: any WorkThreads
+    /// For those of the coordinators' logs that replay: anybody can make them, and everybody waits for them.
+    let coordinatorCuts: any WorkThreads
     /// For replicas that take up their roles: a failover must not wait for flushes.
     let replicas: any WorkThreads
     /// For the controller's large decisions and snapshots: all changes wait for those, and must not wait for flushes.
@@ -58,7 +60,7 @@ struct BrokerThreads: Sendable {
         }
         func make(_ count: Int) -> any WorkThreads { borrowed ?? SideThreads(count: count) }
         workers = make(Self.workerCount(config))
-        (side, groups, transactions, inquiries) = (make(4), make(4), make(4), make(4))
+        (side, groups, transactions, inquiries, coordinatorCuts) = (make(4), make(4), make(4), make(4), make(2))
         (controlSide, copying, replicas, cleaning) = (make(4), make(4), make(4), make(4))
         (metadata, longRequests, cleanupRequests, cutting) = (make(4), make(8), make(8), make(64))
         areShared = hooks.eventLoop != nil
@@ -77,7 +79,7 @@ struct BrokerThreads: Sendable {
 
     /// Those whose work a stop waits for: it answers by an event loop.
     private var awaitedPools: [any WorkThreads] {
-        [transactions, groups, copying, cutting, replicas, metadata, cleaning, cleanupRequests]
+        [transactions, groups, copying, cutting, coordinatorCuts, replicas, metadata, cleaning, cleanupRequests]
     }
 
     /// How this broker speaks to other nodes, on its own threads.
