@@ -162,13 +162,17 @@ private struct Chosen: RecordFilter {
         #expect(last.header.recordCount == 0 && last.header.baseSequence == 5 && last.header.lastOffset == 9)
     }
 
-    @Test func `all batches stay by which a repeat is known`() throws {
+    @Test(arguments: [(8, 2), (3, 2), (0, 1)])
+    func `all batches stay by which a repeat is known, and the one before if they may all be cut`(
+        committed: Offset, first: Offset
+    ) throws {
         let batches = try (0..<7).map { try batch($0, 1, producer: 7) }
         var known = producer(batches[0])
         for batch in batches.dropFirst() { known.append(batch.header, at: 0) }
-        var pass = pass(Chosen(kept: []), producers: [known])
+        var pass = RewritePass(
+            Chosen(kept: []), use: use, aborted: [], codecs: codecs, producers: [known], logEnd: committed)
         for batch in batches { _ = pass.observe(batch) }
-        #expect(batches.filter { pass.left(of: $0) != nil }.map(\.header.baseOffset) == [2, 3, 4, 5, 6])
+        #expect(batches.filter { pass.left(of: $0) != nil }.map(\.header.baseOffset) == Array(first...6))
     }
 
     @Test func `the last batch of a log stays, though empty, until another follows`() throws {

@@ -54,12 +54,9 @@ package struct RewritePass {
         _ filter: any RecordFilter, use: PluginUse, aborted: [AbortedTransaction], codecs: TopicCodecs,
         producers: [ProducerState] = [], markers: Markers? = nil, logEnd: Offset = .max
     ) {
-        self.filter = filter
-        self.logEnd = logEnd
+        (self.filter, self.logEnd) = (filter, logEnd)
         self.producers = Dictionary(uniqueKeysWithValues: producers.map { ($0.producerID, $0) })
-        self.markers = markers
-        self.use = use
-        self.codecs = codecs
+        (self.markers, self.use, self.codecs) = (markers, use, codecs)
         self.aborted = aborted.sorted { $0.lastOffset < $1.lastOffset }.reduce(into: [:]) { ranges, transaction in
             guard transaction.firstOffset <= transaction.lastOffset else { return }
             ranges[transaction.producerID, default: []].append(transaction.firstOffset...transaction.lastOffset)
@@ -157,9 +154,13 @@ package struct RewritePass {
     private func mustStay(_ header: RecordBatchHeader) -> Bool {
         if header.nextOffset == logEnd { return true }
         guard let producer = producers[header.producerID] else { return false }
-        return producer.lastOffset >= 0
-            ? producer.batches.all.contains { $0.lastOffset == header.lastOffset }
-            : header.attributes.contains(.control) && producer.epoch == header.producerEpoch
+        let isOfEpoch = producer.epoch == header.producerEpoch
+        guard producer.lastOffset >= 0 else { return isOfEpoch && header.attributes.contains(.control) }
+        // All of its last ones may still be cut: then it goes on from the one before.
+        let next = RecordBatchHeader.sequence(header.lastSequence, advancedBy: 1)
+        return producer.batches.all.contains {
+            $0.lastOffset == header.lastOffset || isOfEpoch && $0.lastOffset >= logEnd && $0.firstSequence == next
+        }
     }
 
     /// The batch stays, and so does everything behind it.
