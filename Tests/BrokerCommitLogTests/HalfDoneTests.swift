@@ -14,6 +14,8 @@ private final class MeddlingStorage: StorageBackend {
     let growing = Mutex<PartitionLog?>(nil)
     /// Has its first segments joined when an index is next read.
     let joined = Mutex<PartitionLog?>(nil)
+    /// Is closed when a segment is next removed.
+    let deleted = Mutex<PartitionLog?>(nil)
 
     func file(_ path: String) -> any StorageFile {
         if path.hasSuffix(".index"), let log = joined.withLock({ $0.take() }) {
@@ -32,7 +34,10 @@ private final class MeddlingStorage: StorageBackend {
         _ = try? growing.withLock { $0 }?.append(batch(), epoch: 1)
         try disk.rename(path, to: newPath)
     }
-    func remove(_ path: String) throws(StorageError) { try disk.remove(path) }
+    func remove(_ path: String) throws(StorageError) {
+        if path.hasSuffix(".log") { deleted.withLock { $0.take() }?.refuseCalls() }
+        try disk.remove(path)
+    }
     func synchronizeDirectory(_ directory: String) throws(StorageError) {
         _ = try? growing.withLock { $0 }?.append(batch(), epoch: 1)
         try disk.synchronizeDirectory(directory)
@@ -198,6 +203,18 @@ struct HalfDoneTests {
         #expect(large.callCount == small.callCount + 4)
         let isWhole = try large.crash(seed: 1).readWhole("file") == bytes
         #expect(isWhole)
+    }
+
+    @Test(arguments: [false, true])
+    func `a cut removes no further segment of a log that is being deleted`(fully: Bool) throws {
+        let storage = MeddlingStorage()
+        let log = try written(storage)
+        storage.deleted.withLock { $0 = log }
+        #expect(throws: LogError.self) {
+            if fully { try log.truncateFullyAndStart(at: 40, now: 0) } else { try log.truncate(to: 2, now: 0) }
+        }
+        #expect(try storage.list("orders-0").count { $0.name.hasSuffix(".log") } == 3)
+        #expect(log.isClosed)
     }
 
     @Test func `a cut takes the snapshots with it that a flush wrote before it failed`() throws {

@@ -160,7 +160,7 @@ extension PartitionLog {
         if (try? file.size()) == 0 { throw StorageError(.failed, "the directory of \(partition) was removed") }
     }
 
-    private func checkIsOpen() throws(StorageError) {
+    func checkIsOpen() throws(StorageError) {
         if failure != nil { throw StorageError(.failed, "\(partition) is closed") }
     }
 

@@ -138,9 +138,8 @@ extension PartitionLog {
 
         state.withLock { $0.isExchanging = true }
         defer { state.withLock { $0.isExchanging = false } }
-        // Newest first, so that a crash in between leaves a log without holes.
         do {
-            for segment in later.reversed() { try files.removeAll(of: segment.baseOffset) }
+            try removeSegments(later.map(\.baseOffset))
             // Before the cut: a segment that came back would not be told from one whose predecessor lost its end.
             if !later.isEmpty { try storage.secureDirectory(directory) }
             try files.removeIndexes(of: cut.tail.baseOffset)
@@ -239,7 +238,7 @@ extension PartitionLog {
             do throws(StorageError) {
                 // After a crash the last of them would pass for the epoch that the empty log has come to.
                 try storage.remove(files.epochs)
-                for base in bases.dropFirst().reversed() { try files.removeAll(of: base) }
+                try removeSegments(Array(bases.dropFirst()))
                 try files.removeIndexes(of: bases[0])
                 // By way of the oldest segment's name: a directory that is left without any would not open.
                 try storage.rename(path + ".tmp", to: oldest)
@@ -262,6 +261,14 @@ extension PartitionLog {
                 state.hasTornTail = false
             }
             try writeEpochs(removing: old)
+        }
+    }
+
+    /// Newest first, so that a crash in between leaves a log without holes. Who deletes the log does not wait for thousands.
+    private func removeSegments(_ bases: [Offset]) throws(StorageError) {
+        for base in bases.reversed() {
+            try checkIsOpen()
+            try files.removeAll(of: base)
         }
     }
 

@@ -205,7 +205,11 @@ extension ReplicaManager {
     func endFollowingSoon(_ key: Key) {
         guard let partition = state.withLock({ $0.followed[key] }) else { return }
         fetchers.forget(key)
-        partition.whenFree { [self] in endFollowing(key) }
+        partition.whenFree { [self] in
+            // That ends a cut, which would be waited for.
+            if metadata.image.topics[key.topic] == nil { partition.log.refuseCalls() }
+            endFollowing(key)
+        }
     }
 
     /// Returns when nothing of another leader's is written to the log any more.
