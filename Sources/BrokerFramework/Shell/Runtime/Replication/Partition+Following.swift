@@ -27,6 +27,8 @@ extension Partition {
     /// A new copy of a compacted log is made within one leader epoch. Another leader may have let go of the tombstones and markers
     /// that end the first one's records, and nobody has kept them for a replica that was taken away in between.
     func follow(_ image: PartitionImage) {
+        // Any change of the topic brings it here, and a cut may hold the lock for long.
+        if state.withLock({ $0.followedImageEpoch }) == image.partitionEpoch { return }
         following.withLock { _ in
             let (id, isNew) = state.withLock { ($0.replica.id, $0.isNewCopy) }
             let isLater = log.beginsFollowing(in: image.leaderEpoch)
@@ -45,6 +47,7 @@ extension Partition {
                 state.isNewCopy = (isNew || isEmpty) && !isCountedOn
                 let mayBeNew = isCopied || image.addingReplicas.contains(id) && !isCompacted
                 state.isResumed = mayBeNew && !isCountedOn && !isEmpty && (isLater || state.isResumed)
+                state.followedImageEpoch = image.partitionEpoch
             }
         }
     }
@@ -265,7 +268,8 @@ extension Partition {
             // There may be thousands of segments: these go a few at a time, and others get at the log in between.
             let start = min(log.highWatermark, log.activeBaseOffset)
             _ = try whileFollowing(from: asked) { () throws(LogError) in try log.advanceLogStart(to: start) }
-            _ = try? log.clean { try deleteSegments(below: log.logStartOffset) }
+            // Unlinked at once: the copy needs their room.
+            _ = try? log.clean { try log.unlink(log.deleteSegments(below: log.logStartOffset)) }
         }
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let epoch = epoch <= asked.leaderEpoch ? epoch : -1
