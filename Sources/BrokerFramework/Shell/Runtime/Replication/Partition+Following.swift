@@ -269,7 +269,8 @@ extension Partition {
             let start = min(log.highWatermark, log.activeBaseOffset)
             _ = try whileFollowing(from: asked) { () throws(LogError) in try log.advanceLogStart(to: start) }
             // Unlinked at once: the copy needs their room.
-            _ = try? log.clean { try log.unlink(log.deleteSegments(below: log.logStartOffset)) }
+            let turn: Void? = log.clean { _ = try? log.unlink(log.deleteSegments(below: log.logStartOffset)) }
+            if turn == nil { throw .notNow(reason: "\(topic) is being cleaned") }
         }
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let epoch = epoch <= asked.leaderEpoch ? epoch : -1

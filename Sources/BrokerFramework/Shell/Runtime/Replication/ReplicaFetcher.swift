@@ -415,10 +415,11 @@ final class ReplicaFetcher: Sendable {
             begin()
         }
         let queue = start == nil ? threads.copying.runLong : threads.cutting.run
-        let replays = log.gap != nil || start.map(log.replays(cutAt:)) == true
+        // To begin anew may take thousands of segments away; appends hold bytes, and must not wait for that.
+        let isLong = log.gap != nil || start.map(log.replays(cutAt:)) ?? (byteCount == 0 && log.byteCount > 0)
         let isShared = TopicName.kafkasInternalTopics.contains(name.topic)
         let longQueue = isShared ? threads.coordinatorCuts.run : threads.cutting.runLong
-        cuts.hand(work, of: "\(name.topic) \(replays) \(start == nil)", to: replays ? longQueue : queue)
+        cuts.hand(work, of: "\(name.topic) \(isLong) \(start == nil)", to: isLong ? longQueue : queue)
     }
 
     private func failed(_ partition: Partition, _ error: LogError, _ byteCount: Int) {
