@@ -1121,6 +1121,22 @@ def test_a_paused_broker_that_is_unregistered_comes_back_with_its_records(execut
             node.discard()
 
 
+def test_a_follower_that_returns_behind_its_leader_s_start_has_the_room_of_its_old_segments_at_once(cluster):
+    topic = create(cluster, [1, 2], {"min.insync.replicas": 1, "segment.ms": 1, "retention.ms": -1})
+    directory = cluster[2].data / f"{topic}-0"
+    until(lambda: put(cluster[1], topic, b"old") or len(list(directory.glob("*.log"))) > 10, every=0.01, what="segments")
+    cluster[2].stop()
+    for _ in range(2):
+        put(cluster[1], topic, b"missed")
+    start = end(cluster, topic, {1})
+    with cluster[1].connect() as wire:
+        answer = wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": start}]}])
+        assert answer.topics[0].partitions[0].error == 0
+    start_together([cluster[2]])
+    assert end(cluster, topic, {1, 2}) == start
+    assert [file.name for file in directory.glob("*.log*")] == [f"{start:020}.log"]
+
+
 def test_a_follower_deletes_what_its_leader_has_deleted_and_no_more(cluster):
     for id, retention in ((1, -1), (2, 1)):
         cluster[id].overrides |= {"log.retention.ms": retention, "log.retention.check.interval.ms": 100}
