@@ -213,7 +213,8 @@ extension PartitionLog {
             state.snapshots.removeAll(where: old.contains)
             return old
         }
-        for offset in old.sorted() {
+        // Under the name of a log that is closed another one may be.
+        for offset in old.sorted() where failure == nil {
             do { try storage.remove(files.path(offset, .snapshot)) } catch { throw fail(error) }
         }
     }

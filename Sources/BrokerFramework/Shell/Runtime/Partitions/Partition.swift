@@ -38,8 +38,6 @@ package final class Partition: Sendable {
         var isNewCopy = false
         /// Whether it is a new copy with records from an earlier leader epoch or process.
         var isResumed = true
-        /// The partition epoch of the image that it has followed last.
-        var followedImageEpoch: Int32?
         /// Below this a start may trust sealed segments though a follower has cut them: it flushes each answer before the next.
         var trustedEnd: Offset = 0
         var isGone = false

@@ -77,6 +77,7 @@ package final class ReplicaManager: Sendable {
     let isLeading = Atomic(false)
     /// Whether this broker copies what others lead.
     let isFollowing = Atomic(false)
+    let copyTurns = TurnsByName()
     /// Whether all of its copies were seen in sync since the start.
     let hasCaughtUp = Atomic(false)
     /// With the offset of the metadata that it was found in.

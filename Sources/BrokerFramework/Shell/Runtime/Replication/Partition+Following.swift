@@ -27,8 +27,6 @@ extension Partition {
     /// A new copy of a compacted log is made within one leader epoch. Another leader may have let go of the tombstones and markers
     /// that end the first one's records, and nobody has kept them for a replica that was taken away in between.
     func follow(_ image: PartitionImage) {
-        // Any change of the topic brings it here, and a cut may hold the lock for long.
-        if state.withLock({ $0.followedImageEpoch }) == image.partitionEpoch { return }
         following.withLock { _ in
             let (id, isNew) = state.withLock { ($0.replica.id, $0.isNewCopy) }
             let isLater = log.beginsFollowing(in: image.leaderEpoch)
@@ -47,7 +45,6 @@ extension Partition {
                 state.isNewCopy = (isNew || isEmpty) && !isCountedOn
                 let mayBeNew = isCopied || image.addingReplicas.contains(id) && !isCompacted
                 state.isResumed = mayBeNew && !isCountedOn && !isEmpty && (isLater || state.isResumed)
-                state.followedImageEpoch = image.partitionEpoch
             }
         }
     }
@@ -264,13 +261,14 @@ extension Partition {
 
     /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty or unproven. May block.
     func restart(at offset: Offset, in epoch: LeaderEpoch, askedAt asked: FollowedEnd) throws(LogError) {
-        if offset > log.logEndOffset {
+        if offset >= log.logEndOffset {
             // There may be thousands of segments: these go a few at a time, and others get at the log in between.
             let start = min(log.highWatermark, log.activeBaseOffset)
             _ = try whileFollowing(from: asked) { () throws(LogError) in try log.advanceLogStart(to: start) }
             // Unlinked at once: the copy needs their room.
             let turn: Void? = log.clean { _ = try? log.unlink(log.deleteSegments(below: log.logStartOffset)) }
             if turn == nil { throw .notNow(reason: "\(topic) is being cleaned") }
+            try log.removeOldSnapshots()
         }
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let epoch = epoch <= asked.leaderEpoch ? epoch : -1

@@ -103,13 +103,16 @@ extension ReplicaManager {
         if topic.partitions.contains(where: isFollowed) { keepCopiesSoon(of: topic.id) }
     }
 
-    /// On a worker, since logs are opened.
+    /// On a worker, since logs are opened; on one for each topic, since it may wait for a cut.
     private func keepCopiesSoon(of topic: TopicID) {
         guard state.withLock({ $0.awaitingCopies.insert(topic).inserted }) else { return }
         let isWide = metadata.image.topics[topic]?.partitions.count ?? 0 > 1000
-        (isWide ? workers.runLong : workers.run) { [self] in
-            state.withLock { _ = $0.awaitingCopies.remove(topic) }
-            if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
+        copyTurns.wait(for: "\(topic)") { [self] turn in
+            (isWide ? workers.runLong : workers.run) { [self] in
+                defer { turn.end() }
+                state.withLock { _ = $0.awaitingCopies.remove(topic) }
+                if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
+            }
         }
     }
 
