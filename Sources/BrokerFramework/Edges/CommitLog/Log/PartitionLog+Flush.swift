@@ -213,8 +213,9 @@ extension PartitionLog {
             state.snapshots.removeAll(where: old.contains)
             return old
         }
-        // Under the name of a log that is closed another one may be.
-        for offset in old.sorted() where failure == nil {
+        for offset in old.sorted() {
+            // Under the name of a log that is closed another one may be.
+            try checkUsable()
             do { try storage.remove(files.path(offset, .snapshot)) } catch { throw fail(error) }
         }
     }
