@@ -130,15 +130,14 @@ struct DirectoryLogsTests {
 
     @Test func `a topic's delay keeps what is deleted only while there is room`() throws {
         let disk = MemoryStorageBackend(capacity: 10 << 20)
-        let minutes = Mutex<Int64>(0)
-        var (world, configuration) = (TestWorld().world, LogConfiguration())
-        world.monotonicNanoseconds = { minutes.withLock { $0 } * 60_000_000_000 }
+        let clock = TestWorld()
+        var configuration = LogConfiguration()
         configuration.fileDeleteDelayMilliseconds = .max
-        let logs = try open(disk, Self.topic, world: world)
+        let logs = try open(disk, Self.topic, world: clock.world)
         try logs.log(of: name(0), topicID: id(1), configuration: configuration).makeDirectory()
         logs.delete([Self.topic])
         func isKept() throws -> Bool {
-            minutes.withLock { $0 += 2 }
+            clock.advance(2000)
             logs.removeDeleted()
             return try disk.list("").contains { $0.name.hasSuffix("-delete") }
         }

@@ -309,6 +309,29 @@ struct SlowDiskTests {
         for broker in brokers { await broker.stop() }
     }
 
+    @Test(.timeLimit(.minutes(2))) func `a follower that is elected while it drops its log goes on serving others`()
+        async throws
+    {
+        let cluster = try await TestCluster()
+        async let starting = cluster.start(2)
+        let brokers = try await [cluster.start(1), starting]
+        try await brokers.create("t", on: [1, 2])
+        _ = try await brokers[0].produce(to: "t", partition: 0, key: "k", value: "v")
+        let (replica, disk) = (try #require(brokers[1].partitions.all.first), try #require(cluster.storages[2]))
+        let asked = try #require(replica.followedEnd)
+        disk.hold("t-0/leader-epoch")
+        DispatchQueue.global().async { try? replica.restart(at: 9, in: 0, askedAt: asked) }
+        while disk.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        let move = AlterPartitionReassignmentsRequest(topics: [.init(name: "t", partitions: [.init(replicas: [2])])])
+        _ = try await TestClient(brokers[0]).call(move, version: 1)
+        try await brokers.until { $0.topics["t"]?.partitions[0].leader == 2 }
+        try await brokers.create("u", on: [2])
+        #expect(try await TestClient(brokers[1]).produce(producerBatch(1).build(), to: "u").baseOffset == 0)
+        disk.release()
+        #expect(try await TestClient(brokers[1]).produce(producerBatch(1).build(), to: "t").baseOffset == 9)
+        for broker in brokers { await broker.stop() }
+    }
+
     /// Begins to move a topic of one record from the first broker to the second, and returns when that one's disk holds a flush.
     private func move(
         _ config: (String, String), holding path: String, isDeleted: Bool = false

@@ -92,7 +92,7 @@ struct LogState: ~Copyable, Sendable {
     mutating func fail(_ error: StorageError) -> LogError {
         if error.passes { return .noSpace(error) }
         if failure == nil { failure = .offline(error) }
-        return .offline(error)
+        return failure == .closed ? .closed : .offline(error)
     }
 
     /// The file that the active segment has, or will have once something is in it.

@@ -25,7 +25,7 @@ extension PartitionLog {
     @discardableResult
     package func truncate(to offset: Offset, as prepared: PreparedCut? = nil, now: Timestamp) throws(LogError) -> Offset
     {
-        try writer.withLock { _ throws(LogError) in
+        try holdForLong { () throws(LogError) in
             try checkUsable()
             if offset >= logEndOffset { return logEndOffset }
             let end = try flusher.withLock { _ throws(LogError) in try cut(to: offset, prepared, now) }
@@ -36,6 +36,11 @@ extension PartitionLog {
 
     /// Whether a cut there reads the last segment again for its producers, which takes a processor and up to 60 MB.
     package func replays(cutAt end: Offset) -> Bool { end < max(highWatermark, state.withLock { $0.journal.start }) }
+
+    /// Whether a cut there replays, or takes more than a hundred segments away.
+    package func isSlowToCut(at end: Offset) -> Bool {
+        replays(cutAt: end) || state.withLock { $0.sealed.count - $0.segmentIndex(for: end) > 100 }
+    }
 
     /// Does without any lock what may take long of a cut: it reads, and waits for the disk so that the cut's fsync has little to write.
     package func prepareCut(to offset: Offset, now: Timestamp) throws(LogError) -> PreparedCut? {
@@ -52,7 +57,7 @@ extension PartitionLog {
     ///
     /// - Parameter epoch: in which the partition has come that far, if known. Without it an election takes this log for one with nothing.
     package func truncateFullyAndStart(at offset: Offset, in epoch: LeaderEpoch = -1, now: Timestamp) throws(LogError) {
-        try writer.withLock { _ throws(LogError) in try restart(at: offset, in: epoch, now: now) }
+        try holdForLong { () throws(LogError) in try restart(at: offset, in: epoch, now: now) }
     }
 
     /// Whether an election would take it for a log that never had anything.
@@ -104,6 +109,12 @@ extension PartitionLog {
     }
 
     // MARK: Cutting
+
+    private func holdForLong<Answer>(_ body: () throws(LogError) -> Answer) throws(LogError) -> Answer {
+        longHoldCount.add(1, ordering: .relaxed)
+        defer { longHoldCount.subtract(1, ordering: .relaxed) }
+        return try writer.withLock { _ throws(LogError) in try body() }
+    }
 
     /// Nil unless the log has that offset.
     private func readCut(to offset: Offset, now: Timestamp) throws(LogError) -> PreparedCut? {
@@ -275,7 +286,10 @@ extension PartitionLog {
     private func writeEpochs(removing snapshots: [Offset]) throws(LogError) {
         let epochs = state.withLock { $0.epochs }
         do throws(StorageError) {
-            for offset in snapshots { try storage.remove(files.path(offset, .snapshot)) }
+            for offset in snapshots {
+                try checkIsOpen()
+                try storage.remove(files.path(offset, .snapshot))
+            }
             if try !writeIfThereIsRoom(CheckpointText.encode(epochs), to: files.epochs, durably: .content) {
                 // Those of before would be believed. The next flush writes them; until then a start reads them from the batches.
                 try storage.remove(files.epochs)

@@ -30,7 +30,7 @@ package final class PartitionLog: Sendable {
     /// Whether somebody found it held who wanted to clean.
     private let isCleaningDue = Atomic(false)
     let hasDirectory: Atomic<Bool>
-    private let largeAppendCount = Atomic(0)
+    let longHoldCount = Atomic(0)
     private let committed = Atomic<Offset>(0)
     /// Where the log begins at least after a crash, as whoever writes the checkpoints has said.
     package let securedStart = Atomic<Offset>(0)
@@ -132,8 +132,8 @@ package final class PartitionLog: Sendable {
     /// From `partition.metadata`, or as given when the log was opened.
     package var topicID: KafkaUUID? { state.withLock { $0.topicID } }
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
-    /// Whether megabytes are being written, or about to be. If the system holds that back, the next append waits for seconds.
-    package var isWritingMuch: Bool { largeAppendCount.load(ordering: .relaxed) > 0 }
+    /// Whether it is being cut, or megabytes are being written, or about to be: who changes it next may wait for seconds.
+    package var isHeldForLong: Bool { longHoldCount.load(ordering: .relaxed) > 0 }
     /// Why the log is offline or closed; nil while it works.
     package var failure: LogError? { state.withLock { $0.failure } }
     /// Whether the log is offline, or a write has failed within so many milliseconds. Of one that failed long ago nobody can tell
@@ -249,8 +249,8 @@ package final class PartitionLog: Sendable {
         throws(LogError) -> AppendResult
     {
         let isLarge = byteCount > Self.largestWrite
-        if isLarge { largeAppendCount.add(1, ordering: .relaxed) }
-        defer { if isLarge { largeAppendCount.subtract(1, ordering: .relaxed) } }
+        if isLarge { longHoldCount.add(1, ordering: .relaxed) }
+        defer { if isLarge { longHoldCount.subtract(1, ordering: .relaxed) } }
         return try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
             if let result = try attempt(append) { return result }

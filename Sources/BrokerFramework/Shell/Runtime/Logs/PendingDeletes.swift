@@ -24,12 +24,12 @@ final class PendingDeletes: Sendable {
     ///
     /// - Parameters:
     ///   - goesOn: asked before each; what is left then stays due.
-    ///   - lacksRoom: if so, or if 100,000 wait, nothing waits for more than a minute, whatever its topic's owner has chosen.
+    ///   - lacksRoom: if so, nothing waits for more than 2 s, and if 100,000 wait, for a minute, whatever its topic's owner has chosen.
     ///   - failed: told of what cannot be removed now, which is tried again a minute later.
     func removeDue(while goesOn: () -> Bool, lacksRoom: () -> Bool, _ failed: (any Error) -> Void) {
         let now = world.monotonicMilliseconds
-        let longCount = all.withLock { $0.count { $0.delay > 60_000 } }
-        let longest: Int64 = longCount > 100_000 || longCount > 0 && lacksRoom() ? 60_000 : .max
+        let count = all.withLock { $0.count }
+        let longest: Int64 = count > 0 && lacksRoom() ? 2000 : count > 100_000 ? 60_000 : .max
         func isDue(_ delete: Delete) -> Bool { now - delete.since >= min(delete.delay, longest) }
         let due = all.withLock { all in
             defer { all.removeAll(where: isDue) }
@@ -39,7 +39,7 @@ final class PendingDeletes: Sendable {
             guard goesOn() else { return all.withLock { $0 += due[index...] } }
             do { try delete.remove() } catch {
                 failed(error)
-                add(after: 60_000, delete.remove)
+                all.withLock { $0.append(Delete(since: now + 60_000, delay: 0, remove: delete.remove)) }
             }
         }
     }

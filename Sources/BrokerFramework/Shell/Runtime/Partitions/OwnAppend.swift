@@ -9,7 +9,7 @@ struct OwnAppend: PartitionWork {
     var append: @Sendable (Partition) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
 
     func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> (Partition, end: Offset) {
-        if room == 0, partition.log.isWritingMuch { throw .lackOfRoom }
+        if room == 0, partition.log.isHeldForLong { throw .lackOfRoom }
         return (partition, try append(partition).end)
     }
 

@@ -164,7 +164,7 @@ package final class Partition: Sendable {
     }
 
     /// Whether a write may hold up others for long.
-    var mayBeHeld: Bool { logs.threads != nil || log.isWritingMuch }
+    var mayBeHeld: Bool { logs.threads != nil || log.isHeldForLong }
 
     /// Runs `body` now, or on another thread if it might have to wait for that: the controller's must not.
     func whenFree(_ body: @escaping @Sendable () -> Void) {
@@ -236,7 +236,7 @@ package final class Partition: Sendable {
         switch use {
         case .asTheyAre, .replicating: true
         // What plug-ins look at first, or what comes after such, would overtake it.
-        case .appending: !lane.isInUse && !log.isWritingMuch
+        case .appending: !lane.isInUse && !log.isHeldForLong
         case .lookingInside: !settings.plugins.codecs.takesCustom
         }
     }
@@ -269,7 +269,7 @@ package final class Partition: Sendable {
             admitted = try admit(batch, settings, now: now, room: &room)
             // Megabytes may have come first by now, and who seals such a segment flushes it: neither is for a bounded thread.
             if room < Int32.max,
-                log.isWritingMuch || settings.hasIntake && takingLog?.isWritingMuch == true
+                log.isHeldForLong || settings.hasIntake && takingLog?.isHeldForLong == true
                     || settings.config.flushMessages == 1 && takingLog?.rolls(before: admitted.header, now: now) == true
             {
                 throw .lackOfRoom

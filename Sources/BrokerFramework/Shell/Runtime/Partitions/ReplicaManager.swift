@@ -154,9 +154,9 @@ package final class ReplicaManager: Sendable {
         }
     }
 
-    /// Whether to make a partition waits neither for the disk, nor for a large batch of its former leader's.
+    /// Whether to make a partition waits neither for the disk, nor for its replica as a follower.
     private func isAtHand(_ topic: TopicImage, _ number: PartitionIndex) -> Bool {
-        state.withLock { $0.followed[Key(topic: topic.id, partition: number)] }?.log.isWritingMuch != true
+        !isHeldByFollower(Key(topic: topic.id, partition: number))
             && storages.main.isAtHand(TopicPartition(topic: topic.name, partition: number))
     }
 

@@ -261,15 +261,6 @@ extension Partition {
 
     /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty or unproven. May block.
     func restart(at offset: Offset, in epoch: LeaderEpoch, askedAt asked: FollowedEnd) throws(LogError) {
-        if offset >= log.logEndOffset {
-            // There may be thousands of segments: these go a few at a time, and others get at the log in between.
-            let start = min(log.highWatermark, log.activeBaseOffset)
-            _ = try whileFollowing(from: asked) { () throws(LogError) in try log.advanceLogStart(to: start) }
-            // Unlinked at once: the copy needs their room.
-            let turn: Void? = log.clean { _ = try? log.unlink(log.deleteSegments(below: log.logStartOffset)) }
-            if turn == nil { throw .notNow(reason: "\(topic) is being cleaned") }
-            try log.removeOldSnapshots()
-        }
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let epoch = epoch <= asked.leaderEpoch ? epoch : -1
             guard offset > log.logEndOffset || isUnproven(leaderStart: offset, asked) else {

@@ -416,7 +416,7 @@ final class ReplicaFetcher: Sendable {
         }
         let queue = start == nil ? threads.copying.runLong : threads.cutting.run
         // To begin anew may take thousands of segments away; appends hold bytes, and must not wait for that.
-        let isLong = log.gap != nil || start.map(log.replays(cutAt:)) ?? (byteCount == 0 && log.byteCount > 0)
+        let isLong = log.gap != nil || start.map(log.isSlowToCut) ?? (byteCount == 0 && log.byteCount > 0)
         let isShared = TopicName.kafkasInternalTopics.contains(name.topic)
         let longQueue = isShared ? threads.coordinatorCuts.run : threads.cutting.runLong
         cuts.hand(work, of: "\(name.topic) \(isLong) \(start == nil)", to: isLong ? longQueue : queue)

@@ -126,6 +126,8 @@ extension ReplicaManager {
     func awaitedLogs(of topic: TopicImage) -> [RecoveredLog] {
         topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.compactMap { number, image in
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
+            // The next heartbeat asks again.
+            if isHeldByFollower(key) { return nil }
             endFollowing(key)
             guard let log = try? makePartition(key, topic, image).log else { return nil }
             return RecoveredLog(topic.id, key.partition, ends: log.toldEnds(isNeeded: true))
@@ -208,12 +210,11 @@ extension ReplicaManager {
     func endFollowingSoon(_ key: Key) {
         guard let partition = state.withLock({ $0.followed[key] }) else { return }
         fetchers.forget(key)
-        partition.whenFree { [self] in
-            // That ends a cut, which would be waited for.
-            if metadata.image.topics[key.topic] == nil { partition.log.refuseCalls() }
-            endFollowing(key)
-        }
+        partition.whenFree { self.endFollowing(key) }
     }
+
+    /// Whether ``endFollowing(_:)`` would wait, for a cut or a large batch.
+    func isHeldByFollower(_ key: Key) -> Bool { state.withLock { $0.followed[key] }?.log.isHeldForLong == true }
 
     /// Returns when nothing of another leader's is written to the log any more.
     func endFollowing(_ key: Key) {
