@@ -52,9 +52,7 @@ enum OffsetRequests {
         let topics = partitions?.byTopic
         var request = OffsetFetchRequest(requireStable: isStable)
         if version >= 8 {
-            var asked = OffsetFetchRequest.OffsetFetchRequestGroup(groupID: group)
-            asked.topics = topics?.map { .init(name: $0, partitionIndexes: $1) }
-            request.groups = [asked]
+            request.groups = [.init(groupID: group, topics: topics?.map { .init(name: $0, partitionIndexes: $1) })]
         } else {
             request.groupID = group
             request.topics = topics?.map { .init(name: $0, partitionIndexes: $1) }
