@@ -46,11 +46,8 @@ extension ConfigAlteration {
 
 /// The changes of one resource's configs.
 package struct ResourceAlteration: Sendable {
-    package var type: Int8
-    package var name: String
+    var resource: ConfigResource
     package var changes: [Change]
-
-    var resource: ConfigResource { ConfigResource(wire: type, name) }
 
     package struct Change: Sendable {
         package var name: String
@@ -73,7 +70,7 @@ extension IncrementalAlterConfigsRequest: ConfigAlteration {
     package var alterations: [ResourceAlteration] {
         resources.map { resource in
             ResourceAlteration(
-                type: resource.resourceType, name: resource.resourceName,
+                resource: ConfigResource(wire: resource.resourceType, resource.resourceName),
                 changes: resource.configs.map {
                     .init(name: $0.name, operation: $0.configOperation, value: $0.value)
                 })
@@ -97,7 +94,7 @@ extension AlterConfigsRequest: ConfigAlteration {
         let set = ResourceAlteration.Operation.set.rawValue
         return resources.map { resource in
             ResourceAlteration(
-                type: resource.resourceType, name: resource.resourceName,
+                resource: ConfigResource(wire: resource.resourceType, resource.resourceName),
                 changes: resource.configs.map { .init(name: $0.name, operation: set, value: $0.value) })
         }
     }
