@@ -6,7 +6,7 @@ internal import Synchronization
 /// Safe on any thread.
 package final class SideLane: Sendable {
     private struct State {
-        var isWanted: Bool
+        var isWanted = false
         var waiting = FairQueue()
         /// The first stays there until it is done.
         var isRunning: Bool { waiting.count > 0 }
@@ -16,18 +16,16 @@ package final class SideLane: Sendable {
 
     private let threads: any WorkThreads
     private let otherwise: SideLane?
-    private let state: UnfairMutex<State>
+    private let state = UnfairMutex(State())
     /// The state's, where reading it costs nothing.
-    private let inUse: Atomic<Bool>
+    private let inUse = Atomic(false)
     /// Whether appends, or other work, were given up on, and none has ended since.
     private let stuckAppends = Atomic(false)
     private let stuckOthers = Atomic(false)
 
     /// - Parameter otherwise: the lane that it leads into while it is not wanted.
-    init(_ threads: any WorkThreads, isWanted: Bool = false, otherwise: SideLane? = nil) {
+    init(_ threads: any WorkThreads, otherwise: SideLane? = nil) {
         (self.threads, self.otherwise) = (threads, otherwise)
-        state = UnfairMutex(State(isWanted: isWanted))
-        inUse = Atomic(isWanted)
     }
 
     private func handOn(for owner: String?, _ work: @escaping @Sendable () -> Void) {
