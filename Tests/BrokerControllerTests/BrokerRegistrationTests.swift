@@ -15,7 +15,7 @@ struct BrokerRegistrationTests {
     /// A topic with one partition in the given state.
     private func cluster(_ state: PartitionRecord) throws -> Cluster {
         var cluster = try Cluster()
-        try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
+        try cluster.commit(Controller.bootstrapRecords)
         var partition = state
         partition.partitionID = 0
         partition.topicID = id(1)
@@ -138,7 +138,7 @@ struct BrokerRegistrationTests {
 
     @Test func `a new cluster begins with its metadata version`() throws {
         var cluster = try Cluster()
-        try cluster.commit(Controller.bootstrapRecords(metadataVersion: 30))
+        try cluster.commit(Controller.bootstrapRecords)
         #expect(
             cluster.controller.image.features == [
                 "metadata.version": 30, "eligible.leader.replicas.version": 1, "group.version": 1,

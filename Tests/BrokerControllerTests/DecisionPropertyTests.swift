@@ -15,7 +15,7 @@ struct DecisionPropertyTests {
         var random = SeededChance(seed: seed)
         var cluster = try Cluster(brokers: 3)
         if seed % 2 == 0 {
-            try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
+            try cluster.commit(Controller.bootstrapRecords)
             try cluster.commit(cluster.controller.settingsForEligibleLeaders)
         }
         cluster.generator = SeededChance(seed: seed &+ 1)

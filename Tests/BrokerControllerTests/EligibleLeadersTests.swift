@@ -11,7 +11,7 @@ struct EligibleLeadersTests {
     /// Topic `t` on brokers 1 to 3, of which `least` must have a record.
     func cluster(least: Int = 2, _ configs: [(String, String?)] = []) throws -> Cluster {
         var cluster = try Cluster(brokers: 3)
-        try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
+        try cluster.commit(Controller.bootstrapRecords)
         try cluster.commit(cluster.controller.settingsForEligibleLeaders)
         var topic = CreateTopicsRequest.CreatableTopic.manual("t", [(0, [1, 2, 3])])
         topic.configs = ([("min.insync.replicas", "\(least)")] + configs).map { .init(name: $0.0, value: $0.1) }

@@ -126,7 +126,7 @@ struct ReassignmentTests {
 
     @Test func `a partition without a leader keeps the new replica that alone has every record`() throws {
         var cluster = try Cluster(brokers: 3)
-        try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
+        try cluster.commit(Controller.bootstrapRecords)
         _ = try cluster.create(.manual("t", [(0, [1])]))
         #expect(try reassign(&cluster, to: [2, 3]) == .none)
         #expect(try alter(&cluster, to: [1, 2]) == .none)

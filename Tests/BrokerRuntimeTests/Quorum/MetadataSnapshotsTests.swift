@@ -141,7 +141,7 @@ struct MetadataSnapshotsTests {
     }
 
     @Test func `a bootstrap file gives its records back`() throws {
-        let today = Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion)
+        let today = Controller.bootstrapRecords
         #expect(try MetadataBootstrap.records(storage: storage) == today)
         let voter = Voter(
             key: ReplicaKey(id: 1, directoryID: id(8)),

@@ -8,10 +8,10 @@ extension Controller {
     static let producerIDBlockSize = 1000
 
     /// The records that begin a new cluster's metadata.
-    package static func bootstrapRecords(metadataVersion: Int16) -> [MetadataRecord] {
+    package static var bootstrapRecords: [MetadataRecord] {
         let levels = [
-            ("metadata.version", metadataVersion), (BrokerFeatures.eligibleLeaders, 1), (BrokerFeatures.groups, 1),
-            (BrokerFeatures.transactions, 2),
+            ("metadata.version", latestMetadataVersion), (BrokerFeatures.eligibleLeaders, 1),
+            (BrokerFeatures.groups, 1), (BrokerFeatures.transactions, 2),
         ]
         return levels.map { .featureLevel(FeatureLevelRecord(name: $0, featureLevel: $1)) }
     }

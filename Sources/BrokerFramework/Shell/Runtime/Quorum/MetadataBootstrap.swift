@@ -29,8 +29,7 @@ package struct MetadataBootstrap {
                 epoch: 0, records: records, control: voters?.controlRecords() ?? [], metadataVersion: version,
                 lastContainedTimestamp: 0, now: now)
         }
-        let records = Controller.bootstrapRecords(metadataVersion: version) + own
-        try storage.replaceWhole(fileName, with: encode(records, nil), by: ".part")
+        try storage.replaceWhole(fileName, with: encode(Controller.bootstrapRecords + own, nil), by: ".part")
         guard let voters else { return }
         let path = "\(MetadataLog.directory)/\(quorumSnapshot)"
         try storage.replaceWhole(path, with: encode([], VoterSet(voters)), by: ".part")
@@ -39,9 +38,7 @@ package struct MetadataBootstrap {
     /// The records of `bootstrap.checkpoint`; those of today if there is no such file.
     package static func records(storage: any StorageBackend) throws -> [MetadataRecord] {
         let root = MetadataSnapshots(storage: storage, directory: "")
-        guard try storage.readWhole(fileName) != nil else {
-            return Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion)
-        }
+        guard try storage.readWhole(fileName) != nil else { return Controller.bootstrapRecords }
         var records: [MetadataRecord] = []
         for batch in try root.read(fileName) where !batch.header.attributes.contains(.control) {
             var sequence = batch.records
