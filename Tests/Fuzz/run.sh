@@ -10,6 +10,8 @@ cd "$(dirname "$0")"
 seconds=${1:-60}
 # SwiftPM leaves `main` to libFuzzer only when it is told of the sanitizer itself.
 sanitize="--sanitize=fuzzer --sanitize=address"
+# It keeps the two in a set, and builds everything again whenever their order changes.
+export SWIFT_DETERMINISTIC_HASHING=1
 swift build -c release $sanitize ${RELEASE_OPTIONS-}
 [ "$seconds" -gt 0 ] || exit 0
 found=$(mktemp -d)
