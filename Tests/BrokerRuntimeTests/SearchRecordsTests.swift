@@ -35,6 +35,10 @@ struct SearchRecordsTests {
         #expect(try await search(client, "blue").records.isEmpty)
         // Where it could have begun, it began earlier.
         #expect(try await search(client, "nd 4").records.map(\.offset) == [9])
+        for (from, count): (Int64, Int) in [(1000, 5), (2000, 0)] {
+            let request = SearchRecordsRequest(topicName: "t", fromTimestamp: from, toTimestamp: 1000, maxRecords: 100)
+            #expect(try await client.call(request, version: 0).records.count == count)
+        }
 
         let some = try await search(client, from: 1, "second", most: 2, bytes: 3)
         #expect(some.records.map(\.offset) == [1, 3] && some.nextOffset <= 5)

@@ -14,6 +14,16 @@ struct MemoryStorageTests {
         #expect(StorageExam(CrashStorage()).violations == [])
     }
 
+    @Test func `a closed handle finds the file that has taken its file's place`() throws {
+        let storage = MemoryStorageBackend()
+        let file = storage.file("a")
+        try file.write(ByteBuffer(string: "old"), at: 0)
+        try storage.file("b").write(ByteBuffer(string: "new"), at: 0)
+        try storage.rename("b", to: "a")
+        file.close()
+        #expect(try String(buffer: file.read(at: 0, count: 3)) == "new")
+    }
+
     @Test func `more than the capacity does not fit, and removing makes room`() throws {
         let storage = MemoryStorageBackend(capacity: 1000)
         try storage.file("a").write(ByteBuffer(repeating: 1, count: 900), at: 0)

@@ -151,7 +151,7 @@ final class MemoryFile: StorageFile {
 
     func reserve(upTo size: Int64) throws(StorageError) {}
     func region(at offset: Int64, count: Int) throws(StorageError) -> StorageRegion? { nil }
-    func close() {}
+    func close() { found.withLock { $0 = nil } }
 }
 
 final class MemoryLock: StorageLock {

@@ -82,7 +82,7 @@ struct SetUserCommand: ClientCommand {
         let chosen = all.filter { one in
             mechanism.isEmpty || mechanism.contains { $0.lowercased() == type(of: one).name }
         }
-        guard !chosen.isEmpty, chosen.count >= mechanism.count else {
+        guard !chosen.isEmpty, chosen.count >= Set(mechanism.map { $0.lowercased() }).count else {
             let names = all.map { type(of: $0).name.uppercased() }
             throw CommandFailure(
                 names.isEmpty

@@ -90,7 +90,7 @@ struct SearchRecordsHandler: APIHandler {
         /// For each beginning of the text, how much of its end is a beginning, too: no byte is looked at again (Knuth, Morris and Pratt,
         /// 1977).
         private let borders: [Int]
-        private let times: ClosedRange<Int64>
+        private let times: ClosedRange<Int64>?
 
         init(_ request: SearchRecordsRequest) {
             let text = Array((request.text ?? "").utf8)
@@ -101,12 +101,13 @@ struct SearchRecordsHandler: APIHandler {
                 borders[end] = text[border] == text[end] ? border + 1 : 0
             }
             (self.text, self.borders) = (text, borders)
+            let first = request.fromTimestamp < 0 ? .min : request.fromTimestamp
             let last = request.toTimestamp < 0 ? .max : request.toTimestamp
-            times = min(request.fromTimestamp < 0 ? .min : request.fromTimestamp, last)...last
+            times = first <= last ? first...last : nil
         }
 
         func takes(_ record: Record) -> Bool {
-            guard times.contains(record.timestamp.milliseconds) else { return false }
+            guard times?.contains(record.timestamp.milliseconds) == true else { return false }
             return text.isEmpty || has(record.value) || has(record.key)
                 || record.headers.contains { has(ByteBuffer(string: $0.key)) || has($0.value) }
         }
