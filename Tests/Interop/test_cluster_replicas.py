@@ -19,7 +19,7 @@ from command_line import CommandLine
 from groups import commit, fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
                       DELETE_TOPICS, FETCH, FIND_COORDINATOR, LIST_OFFSETS, LIST_PARTITION_REASSIGNMENTS, OFFSET_FETCH, PRODUCE,
-                      METADATA, UNREGISTER_BROKER, WRITE_TXN_MARKERS)
+                      DESCRIBE_PRODUCERS, METADATA, UNREGISTER_BROKER, WRITE_TXN_MARKERS)
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
@@ -561,6 +561,24 @@ def test_an_emptied_log_copies_what_an_uncleanly_elected_leader_has_written_belo
     cluster[1].start()
     end(cluster, topic, {1, 2})
     assert any(b"below" in file.read_bytes() for file in cluster[1].data.glob(f"{topic}-0/*.log"))
+
+
+def test_a_former_leader_forgets_the_producers_of_a_history_that_was_given_up_below_its_leader_s_start(cluster):
+    topic = create(cluster, [1, 2], {"min.insync.replicas": 1, "unclean.leader.election.enable": "true"})
+    cluster[2].stop()
+    with cluster[1].connect() as wire:
+        until(lambda: produce(wire, topic, batch([Record(b"lost")], producer_id=7, epoch=0, sequence=0)).error == 0)
+    cluster[1].stop()
+    cluster[2].start()
+    for value in (b"deleted", b"kept"):
+        put(cluster[2], topic, value)
+    with cluster[2].connect() as wire:
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": 1}]}])
+    cluster[1].start()
+    assert end(cluster, topic, {1, 2}) == 2
+    with cluster[1].connect() as wire:
+        known = wire.call(DESCRIBE_PRODUCERS, 0, topics=[{"name": topic, "partitions": [0]}]).topics[0].partitions[0]
+    assert (known.error, known.producers) == (0, [])
 
 
 def test_an_answer_that_is_under_way_while_its_sender_copies_another_leader_does_not_mix_their_records(executable):

@@ -141,11 +141,6 @@ extension Partition {
         } ?? false
     }
 
-    /// Whether to take this answer begins the log anew, which waits for the disk.
-    func restarts(taking records: ByteBuffer, leaderStart: Offset, askedAt asked: FollowedEnd) -> Bool {
-        earlierStart(of: records, leaderStart: leaderStart, asked) != nil
-    }
-
     /// Whether these records begin the log, or a segment.
     func makesFiles(for records: ByteBuffer) -> Bool {
         guard let first = try? RecordBatch(records).header else { return false }
@@ -153,14 +148,15 @@ extension Partition {
     }
 
     /// Where the leader's log begins, no epoch shows whether this one was like it before. What it knows of producers may
-    /// be false: a transaction would stay open for good, or a batch pass for a repeat.
+    /// be false: a transaction would stay open for good, or a batch pass for a repeat. After an unclean election also of what was committed.
     func isUnproven(leaderStart: Offset, _ asked: FollowedEnd) -> Bool {
         leaderStart == asked.log.offset && asked.log.epoch < asked.leaderEpoch
-            && max(log.highWatermark, log.logStartOffset) < leaderStart
+            && log.logStartOffset < leaderStart
+            && (log.highWatermark < leaderStart || settings.config.allowsUncleanElection && !isInSync)
     }
 
-    /// The leader's log may begin within a batch, which comes as a whole.
-    private func earlierStart(of records: ByteBuffer, leaderStart: Offset, _ asked: FollowedEnd) -> Offset? {
+    /// The leader's log may begin within a batch, which comes as a whole: to take it begins this one anew, and waits for the disk.
+    func earlierStart(of records: ByteBuffer, leaderStart: Offset, _ asked: FollowedEnd) -> Offset? {
         guard leaderStart == asked.log.offset || log.logStartOffset == asked.log.offset,
             let first = try? RecordBatch(records).header, first.baseOffset < asked.log.offset
         else { return nil }

@@ -347,7 +347,7 @@ final class ReplicaFetcher: Sendable {
                 }
             }
         case .none
-        where partition.restarts(taking: answer.records, leaderStart: answer.data.logStartOffset, askedAt: asked):
+        where partition.earlierStart(of: answer.records, leaderStart: answer.data.logStartOffset, asked) != nil:
             appendAside(answer)
         case .none:
             do throws(LogError) { try append(answer) } catch { failed(partition, error, answer.records.readableBytes) }
@@ -446,8 +446,10 @@ final class ReplicaFetcher: Sendable {
                 for start in topic.partitions where start.errorCode == .none {
                     let name = TopicPartition(topic: topic.name, partition: start.partitionIndex)
                     guard let (partition, asked) = behind[name] else { continue }
-                    cutAside(partition) { () throws(LogError) in
+                    cutAside(partition) { [self] () throws(LogError) in
                         try partition.restart(at: start.offset, in: start.leaderEpoch, askedAt: asked)
+                        // After a long rest the start would have moved on again.
+                        if start.offset > asked.log.offset { state.withLock { $0.backoffs[partition.key] = nil } }
                     }
                 }
             }
