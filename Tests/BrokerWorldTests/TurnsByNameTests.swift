@@ -23,4 +23,17 @@ struct TurnsByNameTests {
         // A quarter of the time that it has waited, of two.
         #expect(done.withLock { $0 } == "LsssssLsssssLssL")
     }
+
+    @Test(arguments: [0, 1]) func `a name takes one thread, however often it asks while that waits`(mostWaiting: Int) {
+        let turns = TurnsByName()
+        let queue = Mutex<[TurnsByName.Work]>([])
+        let done = Mutex("")
+        let enqueue: TurnsByName.Queue = { work in queue.withLock { $0.append(work) } }
+        for name in ["a", "a", "a", "b"] {
+            turns.run(name, mostWaiting: mostWaiting, on: enqueue) { done.withLock { $0 += name } }
+        }
+        #expect(queue.withLock { $0.count } == 2)
+        while let work = queue.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { work() }
+        #expect(done.withLock { $0 } == ["ab", "aba"][mostWaiting])
+    }
 }

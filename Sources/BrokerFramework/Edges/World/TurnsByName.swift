@@ -4,6 +4,7 @@ internal import Synchronization
 /// Lets one at a time go on for each name, over as many steps and threads as it likes. Safe on any thread.
 package final class TurnsByName: Sendable {
     package typealias Work = @Sendable () -> Void
+    package typealias Queue = @Sendable (@escaping Work) -> Void
 
     /// Lasts as long as somebody holds it.
     package final class Turn: Sendable {
@@ -34,8 +35,7 @@ package final class TurnsByName: Sendable {
     ///   - now: in nanoseconds, where a turn has its `allowance`.
     ///   - queue: is called here, or where the name's work before it begins or ends.
     package func hand(
-        _ work: @escaping Work, of name: String, now: @escaping @Sendable () -> Int64 = { 0 },
-        to queue: @escaping @Sendable (@escaping Work) -> Void
+        _ work: @escaping Work, of name: String, now: @escaping @Sendable () -> Int64 = { 0 }, to queue: @escaping Queue
     ) {
         wait(for: name, handed: work) { [self] turn in
             let queued = now()
@@ -76,6 +76,18 @@ package final class TurnsByName: Sendable {
         }
         if count == nil { begin(turn(of: name)) }
         return count != mostWaiting
+    }
+
+    /// The same for work that is done in one go, on a queue: each name takes one of its threads at most.
+    @discardableResult
+    package func run(_ name: String, mostWaiting: Int = .max, on queue: @escaping Queue, _ work: @escaping Work) -> Bool
+    {
+        wait(for: name, mostWaiting: mostWaiting) { turn in
+            queue {
+                work()
+                turn.end()
+            }
+        }
     }
 
     /// Runs `work` when all that came this way before is done, even if its task is cancelled meanwhile.

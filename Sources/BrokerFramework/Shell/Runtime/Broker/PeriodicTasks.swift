@@ -24,7 +24,7 @@ final class PeriodicTasks: Sendable {
     private let isStopped = Atomic(false)
     private let seconds = Atomic(0)
     /// One round at a time of each kind, however long it takes.
-    private let running = Mutex<Set<String>>([])
+    private let turns = TurnsByName()
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ inSync: InSyncReplicas) {
         (config, threads, world, logger) = (basis.config, basis.threads, basis.world, basis.logger)
@@ -126,19 +126,15 @@ final class PeriodicTasks: Sendable {
     ///   - logs: what it is about; nil if it is about none of them.
     ///   - run: has it done in place of the workers, or of those logs' own threads.
     private func begin(
-        _ name: String, in logs: DirectoryLogs? = nil, by run: ((@escaping @Sendable () -> Void) -> Void)? = nil,
-        _ work: @escaping Work
+        _ name: String, in logs: DirectoryLogs? = nil, by run: TurnsByName.Queue? = nil, _ work: @escaping Work
     ) {
         let name = logs?.storage.map { "\(name) in \($0)" } ?? name
-        guard running.withLock({ $0.insert(name).inserted }) else { return }
-        let round: @Sendable () -> Void = {
-            do { try work(self) } catch {
-                self.logger.error("a periodic task failed", metadata: ["task": "\(name)", "error": "\(error)"])
-            }
-            _ = self.running.withLock { $0.remove(name) }
-        }
         let usual: any WorkThreads = logs?.threads ?? threads.workers
-        if let run { run(round) } else { usual.run(round) }
+        turns.run(name, mostWaiting: 0, on: run ?? usual.run) { [self] in
+            do { try work(self) } catch {
+                logger.error("a periodic task failed", metadata: ["task": "\(name)", "error": "\(error)"])
+            }
+        }
     }
 
     private func flushWhatIsDue(in logs: DirectoryLogs) {

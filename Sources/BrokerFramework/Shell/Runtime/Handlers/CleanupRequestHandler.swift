@@ -34,11 +34,8 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     }
 
     private func wait(with request: Request, _ partition: Partition, _ call: Call<Request>) throws(PartitionError) {
-        let isInLine = turns.wait(for: call.owner, mostWaiting: 4) { turn in
-            (partition.logs.ownThreads?.scans ?? threads).run {
-                if call.isAbandoned { call.respondNothing() } else { serve(request, partition, call) }
-                turn.end()
-            }
+        let isInLine = turns.run(call.owner, mostWaiting: 4, on: (partition.logs.ownThreads?.scans ?? threads).run) {
+            if call.isAbandoned { call.respondNothing() } else { serve(request, partition, call) }
         }
         guard isInLine else { throw PartitionError(.requestTimedOut, "Other such requests wait; ask again later.") }
     }

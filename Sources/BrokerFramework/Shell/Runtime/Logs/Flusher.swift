@@ -12,9 +12,8 @@ package final class Flusher: Sendable {
     /// When one of them last got its turn at the workers, or the first came.
     private let movedAt = Atomic<Int64>(0)
     private let turns = TurnsByName()
-    /// For flushes that nobody waits for or that take long, and the partitions that stand in them.
+    /// For flushes that nobody waits for or that take long.
     private let lanes: [SideLane]
-    private let inLanes = Mutex<Set<ObjectIdentifier>>([])
 
     private let world: World
     /// How long flushes took.
@@ -48,18 +47,15 @@ package final class Flusher: Sendable {
     /// Each segment takes several fsyncs, and clients can make many: such flushes leave most workers to others.
     private func begin(_ partition: Partition, for owner: String?) {
         if partition.logs.threads != nil || partition.log.unflushedSegmentCount <= 2 { return run(partition, owner) }
-        lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition, owner) }
+        inLane { [self] in run(partition, owner) }
     }
+
+    private func inLane(_ work: @escaping TurnsByName.Work) { lanes.min { $0.load < $1.load }?.inTurn(work) }
 
     /// The same where nobody waits, and the caller asks again: thousands may be due together, and leave most workers to others.
     func flushAside(_ partition: Partition, upTo end: Offset) {
         guard partition.logs.threads == nil else { return flush(partition, upTo: end) }
-        let key = ObjectIdentifier(partition)
-        guard inLanes.withLock({ $0.insert(key).inserted }) else { return }
-        lanes.min { $0.load < $1.load }?.inTurn { [self] in
-            secure(partition, upTo: end)
-            _ = inLanes.withLock { $0.remove(key) }
-        }
+        turns.run("\(partition.topic) aside", mostWaiting: 0, on: inLane) { self.secure(partition, upTo: end) }
     }
 
     /// Where a partition's disk is waited for.

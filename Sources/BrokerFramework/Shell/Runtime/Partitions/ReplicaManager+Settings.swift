@@ -127,13 +127,10 @@ extension ReplicaManager {
         state.withLock { $0.outdated.formUnion(concerned.lazy.map(\.id)) }
         updateSettings(of: concerned.prefix(Self.updateCount).map(\.id))
         guard concerned.count > Self.updateCount else { return }
-        reconfiguring.wait(for: "", mostWaiting: 1) { [self] turn in
-            workers.runLong { [self] in
-                defer { turn.end() }
-                let all = Array(state.withLock { $0.outdated })
-                for start in stride(from: 0, to: all.count, by: Self.updateCount) {
-                    updateSettings(of: all[start...].prefix(Self.updateCount))
-                }
+        news.run("settings", mostWaiting: 1, on: workers.runLong) { [self] in
+            let all = Array(state.withLock { $0.outdated })
+            for start in stride(from: 0, to: all.count, by: Self.updateCount) {
+                updateSettings(of: all[start...].prefix(Self.updateCount))
             }
         }
     }
@@ -207,10 +204,8 @@ extension ReplicaManager {
         }
         guard !areAllDone else { return }
         let threads: any WorkThreads = partitions[0].logs.threads ?? workers
-        // A log is held while it is written to. One that waits finds all changes since.
-        reconfiguring.wait(for: "\(topic.id)", mostWaiting: 1) { [self, id = topic.id] turn in
-            threads.run { withExtendedLifetime(turn) { self.reconfigureLogs(of: id) } }
-        }
+        // A log is held while it is written to.
+        news.run("logs \(topic.id)", mostWaiting: 1, on: threads.run) { self.reconfigureLogs(of: topic.id) }
     }
 
     private func reconfigureLogs(of topic: TopicID) {

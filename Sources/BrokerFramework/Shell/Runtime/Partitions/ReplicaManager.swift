@@ -36,9 +36,6 @@ package final class ReplicaManager: Sendable {
         var unopenable: [Key: LogError] = [:]
         /// When the lead of a failed log was last offered to a replica that is not in sync; the time in monotonic milliseconds.
         var offers: [Key: (epoch: LeaderEpoch, time: Int64)] = [:]
-        /// Topics that wait for a worker: each change of one partition would have all of them looked at once more.
-        var awaitingCopies: Set<TopicID> = []
-        var awaitingRouting: Set<TopicID> = []
         /// The metadata as it was last told.
         var image = MetadataImage()
         /// What went in and out of partitions that are no longer here, so that no sum shrinks: by topic, nil for deleted ones.
@@ -77,13 +74,13 @@ package final class ReplicaManager: Sendable {
     let isLeading = Atomic(false)
     /// Whether this broker copies what others lead.
     let isFollowing = Atomic(false)
-    let copyTurns = TurnsByName()
+    /// What follows from changes of the metadata, on workers: one that waits finds all changes since.
+    let news = TurnsByName()
     /// Whether all of its copies were seen in sync since the start.
     let hasCaughtUp = Atomic(false)
     /// With the offset of the metadata that it was found in.
     let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
-    let reconfiguring = TurnsByName()
     /// Held while settings are replaced: older ones must not come last.
     let updating = Mutex(())
     /// Routers work on one at a time.

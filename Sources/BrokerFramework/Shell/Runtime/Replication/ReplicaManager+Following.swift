@@ -105,14 +105,9 @@ extension ReplicaManager {
 
     /// On a worker, since logs are opened; on one for each topic, since it may wait for a cut.
     private func keepCopiesSoon(of topic: TopicID) {
-        guard state.withLock({ $0.awaitingCopies.insert(topic).inserted }) else { return }
         let isWide = metadata.image.topics[topic]?.partitions.count ?? 0 > 1000
-        copyTurns.wait(for: "\(topic)") { [self] turn in
-            (isWide ? workers.runLong : workers.run) { [self] in
-                defer { turn.end() }
-                state.withLock { _ = $0.awaitingCopies.remove(topic) }
-                if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
-            }
+        news.run("copies \(topic)", mostWaiting: 1, on: isWide ? workers.runLong : workers.run) { [self] in
+            if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
         }
     }
 

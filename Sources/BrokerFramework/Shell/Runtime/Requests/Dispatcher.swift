@@ -265,12 +265,7 @@ package final class Dispatcher: FrameHandler {
 
     /// An owner has one thread for what may take seconds, whatever it asks for.
     private func runLong(_ work: @escaping @Sendable () -> Void, of arrival: Arrival) {
-        largeRequests.wait(for: "long \(arrival.peer.owner)") { [longRequests] turn in
-            longRequests.run {
-                work()
-                turn.end()
-            }
-        }
+        largeRequests.run("long \(arrival.peer.owner)", on: longRequests.run, work)
     }
 
     /// What carries a request out when its turn has come, unless its client has left.

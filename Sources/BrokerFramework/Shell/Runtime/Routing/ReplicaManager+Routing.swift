@@ -46,12 +46,8 @@ extension ReplicaManager {
 
     /// Takes over where this broker leads a partition and its intake now.
     func resumeRouting(after changed: [TopicImage], _ image: MetadataImage) {
-        let routed = changed.filter { TopicName.isIntake($0.name) || image.topics.intake(of: $0.id) != nil }
-        let new = state.withLock { state in routed.map(\.id).filter { state.awaitingRouting.insert($0).inserted } }
-        guard !new.isEmpty else { return }
-        workers.run { [self] in
-            for id in new {
-                state.withLock { _ = $0.awaitingRouting.remove(id) }
+        for topic in changed where TopicName.isIntake(topic.name) || image.topics.intake(of: topic.id) != nil {
+            news.run("routing \(topic.id)", mostWaiting: 1, on: workers.run) { [self, id = topic.id] in
                 let newest = metadata.image
                 if let topic = newest.topics[id] { resumeRouting(topic, newest) }
             }
