@@ -131,6 +131,29 @@ extension PartitionLog {
         return deleted
     }
 
+    /// Where logs remember more than `limit` producers in all, those that have most forget the idlest. Their journals
+    /// share a quarter of that. May block.
+    ///
+    /// - Returns: how many each may keep; nil if none had more.
+    package static func limitProducers(of logs: [PartitionLog], to limit: Int) -> Int? {
+        let entryLimit = min(max(8, limit / 8 / max(1, logs.count)), 2048)
+        for log in logs {
+            log.state.withLock { state in
+                log.notedProducerWeight.store(state.producers.entryCount / 1000, ordering: .relaxed)
+                state.journal.limit = entryLimit
+                state.journal.forget(below: log.highWatermark)
+            }
+        }
+        guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
+        let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
+        guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
+        while share > 4, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= max(1, share / 8) }
+        for (log, count) in zip(logs, counts) where count > share {
+            log.state.withLock { $0.forgetIdleProducers(keeping: share) }
+        }
+        return counts.contains { $0 > share } ? share : nil
+    }
+
     /// Takes no more calls. A flush of thousands of segments sees it, and ends.
     package func refuseCalls() { state.withLock { $0.failure = .closed } }
 

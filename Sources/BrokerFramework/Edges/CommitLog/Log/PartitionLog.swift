@@ -31,6 +31,7 @@ package final class PartitionLog: Sendable {
     private let isCleaningDue = Atomic(false)
     let hasDirectory: Atomic<Bool>
     let longHoldCount = Atomic(0)
+    let notedProducerWeight = Atomic(0)
     private let committed = Atomic<Offset>(0)
     /// Where the log begins at least after a crash, as whoever writes the checkpoints has said.
     package let securedStart = Atomic<Offset>(0)
@@ -134,6 +135,9 @@ package final class PartitionLog: Sendable {
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
     /// Whether it is being cut, or megabytes are being written, or about to be: who changes it next may wait for seconds.
     package var isHeldForLong: Bool { longHoldCount.load(ordering: .relaxed) > 0 }
+    /// How many thousands of producers it had when those were last limited. An append may sweep or copy them all, 3 ms a thousand.
+    package var producerWeight: Int { notedProducerWeight.load(ordering: .relaxed) }
+    package var mayHoldUp: Bool { isHeldForLong || producerWeight > 0 }
     /// Why the log is offline or closed; nil while it works.
     package var failure: LogError? { state.withLock { $0.failure } }
     /// Whether the log is offline, or a write has failed within so many milliseconds. Of one that failed long ago nobody can tell
@@ -407,32 +411,12 @@ package final class PartitionLog: Sendable {
     /// Takes whatever a router brings next for new.
     package func forget(_ router: ProducerID) { state.withLock { $0.producers.forget(router) } }
 
-    /// All producers the log remembers, by id.
-    package var activeProducers: [ProducerState] { state.withLock { $0.producers }.list }
+    /// All producers the log remembers, by id. They are copied: while their table is shared, each append would copy it.
+    package var activeProducers: [ProducerState] {
+        state.withLock { Array($0.producers.producers.values) }.sorted { $0.producerID < $1.producerID }
+    }
 
     package var producerCount: Int { state.withLock { $0.producers.entryCount } }
-
-    /// Where logs remember more than `limit` producers in all, those that have most forget the idlest. Their journals
-    /// share a quarter of that. May block.
-    ///
-    /// - Returns: how many each may keep; nil if none had more.
-    package static func limitProducers(of logs: [PartitionLog], to limit: Int) -> Int? {
-        let entryLimit = min(max(8, limit / 8 / max(1, logs.count)), 2048)
-        for log in logs {
-            log.state.withLock { state in
-                state.journal.limit = entryLimit
-                state.journal.forget(below: log.highWatermark)
-            }
-        }
-        guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
-        let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
-        guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
-        while share > 4, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= max(1, share / 8) }
-        for (log, count) in zip(logs, counts) where count > share {
-            log.state.withLock { $0.forgetIdleProducers(keeping: share) }
-        }
-        return counts.contains { $0 > share } ? share : nil
-    }
 
     package func removeExpiredProducers(now: Timestamp) {
         state.withLock { state in

@@ -106,11 +106,9 @@ package struct ProducerStateTable: Sendable {
     @inline(never)
     mutating func forgetIdle(keeping count: Int) {
         // By their places in the log: clients choose their timestamps.
-        let idle = producers.values.filter(\.isForgettable).map { (offset: $0.lastOffset, id: $0.producerID) }.sorted {
-            $0 < $1
-        }
+        let idle = producers.values.filter(\.isForgettable).map { (offset: $0.lastOffset, id: $0.producerID) }
         // A dictionary does not shrink.
-        let forgotten = Set(idle.dropLast(count).map(\.id))
+        let forgotten = Set(idle.sorted { $0 < $1 }.dropLast(count).map(\.id))
         producers = producers.filter { !forgotten.contains($0.key) }
         if verifications.count > count { keepVerifications(count) }
         sweptCount = max(producers.count, Self.maximumCount / 2)

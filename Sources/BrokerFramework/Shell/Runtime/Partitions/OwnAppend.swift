@@ -1,4 +1,3 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerWorld
 
@@ -9,7 +8,7 @@ struct OwnAppend: PartitionWork {
     var append: @Sendable (Partition) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
 
     func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> (Partition, end: Offset) {
-        if room == 0, partition.log.isHeldForLong { throw .lackOfRoom }
+        if room == 0, partition.mayBeHeld { throw .lackOfRoom }
         return (partition, try append(partition).end)
     }
 

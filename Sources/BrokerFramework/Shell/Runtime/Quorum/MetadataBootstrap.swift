@@ -23,11 +23,10 @@ package struct MetadataBootstrap {
     package static func write(
         voters: [Voter]?, records own: [MetadataRecord] = [], storage: any StorageBackend, now: Timestamp
     ) throws {
-        let version = Controller.latestMetadataVersion
         func encode(_ records: [MetadataRecord], _ voters: VoterSet?) throws -> ByteBuffer {
             try MetadataSnapshots.encode(
-                epoch: 0, records: records, control: voters?.controlRecords() ?? [], metadataVersion: version,
-                lastContainedTimestamp: 0, now: now)
+                epoch: 0, records: records, control: voters?.controlRecords() ?? [],
+                metadataVersion: Controller.latestMetadataVersion, lastContainedTimestamp: 0, now: now)
         }
         try storage.replaceWhole(fileName, with: encode(Controller.bootstrapRecords + own, nil), by: ".part")
         guard let voters else { return }
