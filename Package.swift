@@ -110,7 +110,7 @@ let frameworkTargets: [Target] = [
     framework("Edges/Glibc", inC: true),
     framework("Edges/CLibrary"),
     framework("Edges/World", ["BrokerPrimitives", "BrokerModel", "BrokerCLibrary", "CBrokerGlibc"]),
-    framework("Edges/CommitLog", values + [heap, nioCore]),
+    framework("Edges/CommitLog", values + [collections, heap, nioCore]),
     framework(
         "Edges/Network",
         [

@@ -41,5 +41,5 @@ extension Sequence<TopicPartition> {
     }
 }
 
-/// About how much memory a replica takes to remember one producer; up to half as much again, since tables grow by doubling.
+/// About how much memory a replica takes to remember one producer.
 package let producerStateByteCount = 400

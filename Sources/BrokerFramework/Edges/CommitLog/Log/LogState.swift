@@ -172,7 +172,7 @@ struct LogState: ~Copyable, Sendable {
     /// a large copy of what is known of the producers does, or for a minute would be more than the segment.
     private func isRollCheap(at now: Timestamp) -> Bool {
         guard !awaitsFlush, sealed.count - segmentIndex(for: recoveryPoint) < 16 else { return false }
-        let count = producers.producers.count
+        let count = producers.entryCount
         // A producer takes 46 bytes in a snapshot.
         return count < 1_000 || pendingSnapshots.isEmpty && (active.size > 46 * count || now - active.created > 60_000)
     }

@@ -232,7 +232,7 @@ extension PartitionLog {
                 let isKnown = state.snapshots.contains(end) || state.pendingSnapshots.contains { $0.offset == end }
                 // A log without snapshots that is in order has no producers.
                 let hasProducers =
-                    !state.producers.producers.isEmpty || !state.snapshots.isEmpty || !state.pendingSnapshots.isEmpty
+                    !state.producers.isEmpty || !state.snapshots.isEmpty || !state.pendingSnapshots.isEmpty
                 // A snapshot at the end may be out of date if producers expired; it is written again.
                 if state.hasFiles && hasProducers && (!isKnown || state.active.size > 0) {
                     state.pendingSnapshots.append(LogState.PendingSnapshot(offset: end, producers: state.producers))

@@ -48,9 +48,9 @@ extension PartitionLog {
     /// - Returns: the files, for `unlink(_:)` after the delay for readers that still use them.
     package func deleteSegments(below offset: Offset, makesRoom: Bool = true) throws(LogError) -> DeletedFiles {
         var (all, makesRoom) = (DeletedFiles(), makesRoom)
-        let known = state.withLock { $0.sealed.first?.nextOffset ?? .max <= offset ? $0.producers.producers : [:] }
+        let known = state.withLock { $0.sealed.first?.nextOffset ?? .max <= offset ? $0.producers : nil }
         // A router that is forgotten would bring the deleted records again.
-        if known.keys.contains(where: RouterProducerID.contains), let reserve = storage as? DiskReserve {
+        if known?.hasRouters == true, let reserve = storage as? DiskReserve {
             makesRoom = false
             if let time = state.withLock({ $0.snapshotsLackRoom ? $0.lastFlush : nil }) {
                 reserve.lend(to: directory) { _ = try? flush(upTo: 0, now: time) }
@@ -74,7 +74,7 @@ extension PartitionLog {
                 if state.isCleaningStale == true || state.active.file == nil { return [] }
                 // How far producers are is known from their batches, or from a snapshot behind them: batches go when that is
                 // written and no cut takes it away, or has found no room, which they then make.
-                let isKnown = state.producers.producers.isEmpty || makesRoom && state.snapshotsLackRoom
+                let isKnown = state.producers.isEmpty || makesRoom && state.snapshotsLackRoom
                 let known = isKnown ? .max : state.snapshots.last { $0 <= max(offset, highWatermark) } ?? -1
                 return Array(state.sealed.prefix(8).prefix { $0.nextOffset <= min(offset, known) })
             }

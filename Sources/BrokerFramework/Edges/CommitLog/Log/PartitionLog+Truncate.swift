@@ -182,7 +182,7 @@ extension PartitionLog {
             state.pendingSnapshots.removeAll { $0.offset > end }
             // Those may have been all that told of producers whose batches are deleted.
             let isUntold = state.firstBase > 0 && state.continuedSnapshots.isEmpty && state.pendingSnapshots.isEmpty
-            if isUntold, !state.producers.producers.isEmpty { state.snapshotSoon() }
+            if isUntold, !state.producers.isEmpty { state.snapshotSoon() }
         }
         try writeEpochs(removing: stale)
         return end

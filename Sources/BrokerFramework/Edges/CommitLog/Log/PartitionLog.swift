@@ -135,7 +135,7 @@ package final class PartitionLog: Sendable {
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
     /// Whether it is being cut, or megabytes are being written, or about to be: who changes it next may wait for seconds.
     package var isHeldForLong: Bool { longHoldCount.load(ordering: .relaxed) > 0 }
-    /// How many thousands of producers it had when those were last limited. An append may sweep or copy them all, 3 ms a thousand.
+    /// How many thousands of producers it had when those were last limited. An append may sweep them all, 2 ms a thousand.
     package var producerWeight: Int { notedProducerWeight.load(ordering: .relaxed) }
     package var mayHoldUp: Bool { isHeldForLong || producerWeight > 0 }
     /// Why the log is offline or closed; nil while it works.
@@ -411,10 +411,8 @@ package final class PartitionLog: Sendable {
     /// Takes whatever a router brings next for new.
     package func forget(_ router: ProducerID) { state.withLock { $0.producers.forget(router) } }
 
-    /// All producers the log remembers, by id. They are copied: while their table is shared, each append would copy it.
-    package var activeProducers: [ProducerState] {
-        state.withLock { Array($0.producers.producers.values) }.sorted { $0.producerID < $1.producerID }
-    }
+    /// All producers the log remembers, by id.
+    package var activeProducers: [ProducerState] { state.withLock { $0.producers }.list }
 
     package var producerCount: Int { state.withLock { $0.producers.entryCount } }
 

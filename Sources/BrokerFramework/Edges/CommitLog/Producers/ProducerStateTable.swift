@@ -1,4 +1,5 @@
 package import BrokerModel
+internal import HashTreeCollections
 internal import HeapModule
 
 /// The idempotent and transactional producers of a partition, and its open transactions. A pure value.
@@ -6,7 +7,8 @@ internal import HeapModule
 /// Source: KIP-98 for sequence numbers and transactions, KIP-360 for what happens to forgotten producers, KIP-890
 /// for verification.
 package struct ProducerStateTable: Sendable {
-    package private(set) var producers: [ProducerID: ProducerState] = [:]
+    /// A tree, since snapshots and readers share it: the next append would copy a whole dictionary, under the log's lock.
+    private var producers: TreeDictionary<ProducerID, ProducerState> = [:]
     /// By where they begin. All but the first may have ended: clients choose how many there are, and in which order they end.
     private var openTransactions: Heap<OpenTransaction> = []
     /// Transactions that have ended, but whose marker may still lie above the high watermark.
@@ -99,6 +101,8 @@ package struct ProducerStateTable: Sendable {
     /// How many the last sweep has left, half of that at least: each is paid for by as many new ones, though most may not be idle.
     private var sweptCount = maximumCount / 2
 
+    var isEmpty: Bool { producers.isEmpty }
+    var hasRouters: Bool { producers.keys.contains(where: RouterProducerID.contains) }
     var entryCount: Int { max(producers.count, verifications.count) }
     /// How many entries `forgetIdle` could take.
     var idleCount: Int { max(producers.values.count(where: \.isForgettable), verifications.count) }
@@ -107,9 +111,7 @@ package struct ProducerStateTable: Sendable {
     mutating func forgetIdle(keeping count: Int) {
         // By their places in the log: clients choose their timestamps.
         let idle = producers.values.filter(\.isForgettable).map { (offset: $0.lastOffset, id: $0.producerID) }
-        // A dictionary does not shrink.
-        let forgotten = Set(idle.sorted { $0 < $1 }.dropLast(count).map(\.id))
-        producers = producers.filter { !forgotten.contains($0.key) }
+        for producer in idle.sorted(by: { $0 < $1 }).dropLast(count) { producers[producer.id] = nil }
         if verifications.count > count { keepVerifications(count) }
         sweptCount = max(producers.count, Self.maximumCount / 2)
     }

@@ -75,6 +75,6 @@ extension LogLoader {
         for offset in unusable { try files.storage.remove(files.path(offset, .snapshot)) }
         state.snapshots = state.snapshots.filter { !unusable.contains($0) }.sorted()
         // Batches stay until a snapshot behind them tells of their producers, and nobody may ever append another.
-        if !facts.wasClean, !state.producers.producers.isEmpty, state.snapshots.last != end { state.snapshotSoon() }
+        if !facts.wasClean, !state.producers.isEmpty, state.snapshots.last != end { state.snapshotSoon() }
     }
 }
