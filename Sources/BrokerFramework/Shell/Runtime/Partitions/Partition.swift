@@ -261,7 +261,7 @@ package final class Partition: Sendable {
         let now = world.wallTime()
         var admitted: BatchAdmission.Admitted
         do throws(PartitionError) {
-            // To tell a fetch of the batch takes about as long as to decompress so many bytes.
+            // To tell a fetch of the batch takes about as long as to decompress so many bytes; to sweep five producers counts as much.
             if case let effort = effort &+ 200 &* log.producerWeight, effort > 16 {
                 guard room > 0 else { throw .lackOfRoom }
                 room -= min(room, 64 * effort)
