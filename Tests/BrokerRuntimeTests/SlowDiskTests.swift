@@ -417,6 +417,28 @@ struct SlowDiskTests {
         try await group.shutdownGracefully()
     }
 
+    @Test func `a loop that stands since the broker was alone is found overdue`() async throws {
+        let (clock, standstill) = (VirtualClock(start: 0), Standstill())
+        let hasCompany = Atomic(false)
+        let (group, disk) = (MultiThreadedEventLoopGroup(numberOfThreads: 1), DispatchSemaphore(value: 0))
+        func countOverdue() async -> Int64 {
+            for _ in 0..<4 {
+                await clock.advance(by: .seconds(2))
+                _ = standstill.countOverdue(at: clock.timers.now())
+            }
+            return standstill.countOverdue(at: clock.timers.now())
+        }
+        _ = standstill.watch(
+            [group.next()], clock.timers, isCutOff: { false }, isInformed: { true },
+            while: { hasCompany.load(ordering: .relaxed) })
+        group.next().execute { disk.wait() }
+        #expect(await countOverdue() <= 2)
+        hasCompany.store(true, ordering: .relaxed)
+        #expect(await countOverdue() >= 5)
+        disk.signal()
+        try await group.shutdownGracefully()
+    }
+
     @Test func `a broker that has lost the controller holds its offsets back, but not for good`() async {
         let (clock, standstill) = (VirtualClock(start: 0), Standstill())
         let isCutOff = Atomic(false)

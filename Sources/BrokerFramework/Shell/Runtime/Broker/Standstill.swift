@@ -52,7 +52,8 @@ final class Standstill: Sendable {
     /// For how many of these calls a loop has stood by now. A pause of the whole process counts once, however long.
     func countOverdue(at now: Int64) -> Int64 {
         times.withLock { times in
-            if now >= times.due { times.overdueCount += 1 }
+            // Nothing is due for a broker that was alone, and it stays so if a loop stands before the first round with company.
+            if now >= times.due || times.due == .max { times.overdueCount += 1 }
             return times.overdueCount
         }
     }
