@@ -401,16 +401,27 @@ struct ProducerStateTests {
         #expect(try log.append(idempotent(1)).baseOffset == count + 7)
     }
 
-    @Test func `of too many producers the idler half is forgotten, and none with an open transaction`() throws {
+    @Test
+    func
+        `a producer is forgotten once 50,000 have come after its last batch, a few at a time, but not in a transaction`()
+        throws
+    {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
-        var bytes = batch(offset: 0, producer: 0, producerEpoch: 0, sequence: 0, attributes: .transactional)
-        for offset in Int64(1)..<100_000 {
-            bytes.writeImmutableBuffer(batch(offset: offset, producer: offset, producerEpoch: 0, sequence: 0))
+        func append(_ producers: Range<ProducerID>, sequence: Int32 = 0) throws {
+            var (bytes, end) = (ByteBuffer(), log.logEndOffset)
+            for (offset, id) in zip(end..., producers) {
+                bytes.writeImmutableBuffer(
+                    batch(
+                        offset: offset, producer: id, producerEpoch: 0, sequence: sequence,
+                        attributes: id == 0 ? .transactional : []))
+            }
+            _ = try log.appendReplicated(bytes, now: 0)
         }
-        _ = try log.appendReplicated(bytes, now: 0)
-        let kept: [ProducerID] = log.activeProducers.map(\.producerID)
-        #expect(kept.count == 50_001)
-        #expect(Array(kept.prefix(2)) == [0, 50_000])
+        try append(0..<100_010)
+        #expect((99_960..<100_010).contains(log.producerCount))
+        try append(1..<100, sequence: 1)
+        try append(100_010..<126_000)
+        #expect(log.activeProducers.map(\.producerID) == Array(0..<100) + Array(50_000..<126_000))
     }
 
     @Test(arguments: ["nothing", "leaving", "following", "a crash"])
@@ -474,18 +485,5 @@ struct ProducerStateTests {
             let found = try open(storage.crash(seed: seed), facts: .init(wasClean: false, recoveryPoint: 200))
             #expect(found.activeProducers.count >= share, "seed \(seed)")
         }
-    }
-
-    @Test func `where half of the producers are not idle, not each new one has all of them sorted`() throws {
-        let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
-        var bytes = ByteBuffer()
-        for id in Int64(0)..<100_010 {
-            bytes.writeImmutableBuffer(
-                batch(
-                    offset: id, producer: id, producerEpoch: 0, sequence: 0,
-                    attributes: id < 49_999 ? .transactional : []))
-        }
-        _ = try log.appendReplicated(bytes, now: 0)
-        #expect(log.activeProducers.count == 100_009)
     }
 }

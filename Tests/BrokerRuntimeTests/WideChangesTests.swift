@@ -62,31 +62,6 @@ struct WideChangesTests {
         await broker.stop()
     }
 
-    @Test func `a log that has many producers counts against what one turn may do`() async throws {
-        let clock = VirtualClock(start: nil)
-        let broker = try await TestBroker().start(isEphemeral: true, world: clock.world, timers: clock.timers)
-        try await TestClient(broker).create("t")
-        let partition = try broker.partitions.leading("t", 0)
-        var batches = ByteBuffer()
-        for id in 0..<1000 as Range<ProducerID> {
-            var batch = RecordBatchBuilder(producerID: id, producerEpoch: 0, baseSequence: 0)
-            batch.append(timestamp: 1, key: nil, value: nil)
-            batches.writeImmutableBuffer(batch.build())
-        }
-        let sender = LocalSender(RequestContext(principal: "User:a", host: "", listener: "", clientID: nil))
-        func fits() -> Bool {
-            var room = 0
-            let batch = ProducedBatch(producerBatch(1).build(), version: 9, acks: .leader, sender: sender)
-            return (try? partition.append(batch, room: &room)) != nil
-        }
-        _ = try partition.append(producerBatch(1).build(), from: .coordinator)
-        _ = try partition.log.append(&batches, leaderEpoch: 0, origin: .raftLeader, now: clock.world.wallTime())
-        #expect(fits() && partition.effort(toTake: producerBatch(1).build()) == 0)
-        _ = PartitionLog.limitProducers(of: [partition.log], to: .max)
-        #expect(!fits() && partition.effort(toTake: producerBatch(1).build()) == 1)
-        await broker.stop()
-    }
-
     @Test func `a follower's session grows by a part at a time, and no topic waits for another`() async throws {
         let broker = try await TestBroker().start()
         try await TestClient(broker).create("t")

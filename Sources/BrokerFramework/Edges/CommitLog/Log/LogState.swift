@@ -203,8 +203,9 @@ struct LogState: ~Copyable, Sendable {
     /// The next flush writes the producers as they are now.
     mutating func snapshotSoon() { pendingSnapshots = [PendingSnapshot(offset: logEndOffset, producers: producers)] }
 
-    mutating func forgetIdleProducers(keeping count: Int) {
-        producers.forgetIdle(keeping: count)
+    /// Changes what the log knows of producers, and what it has yet to write down of them.
+    mutating func forgetProducers(_ forget: (inout ProducerStateTable) -> Void) {
+        forget(&producers)
         // No stop writes that one again, and the next start would read them all.
         if active.size == 0, snapshots.last == logEndOffset, pendingSnapshots.isEmpty { snapshotSoon() }
         for index in pendingSnapshots.indices {
@@ -212,7 +213,7 @@ struct LogState: ~Copyable, Sendable {
                 // As every log has after a crash: they go on sharing one table.
                 pendingSnapshots[index].producers = producers
             } else {
-                pendingSnapshots[index].producers.forgetIdle(keeping: count)
+                forget(&pendingSnapshots[index].producers)
             }
         }
     }

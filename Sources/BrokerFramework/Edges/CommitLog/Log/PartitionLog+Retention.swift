@@ -1,5 +1,6 @@
 package import BrokerModel
 internal import BrokerPluginAPI
+internal import HeapModule
 internal import Synchronization
 
 /// What a retention policy sees of a segment.
@@ -139,17 +140,24 @@ extension PartitionLog {
         let entryLimit = min(max(8, limit / 8 / max(1, logs.count)), 2048)
         for log in logs {
             log.state.withLock { state in
-                log.notedProducerWeight.store(state.producers.entryCount / 1000, ordering: .relaxed)
                 state.journal.limit = entryLimit
                 state.journal.forget(below: log.highWatermark)
             }
         }
         guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
-        let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
+        let counts = logs.map { $0.state.withLock { $0.producers }.idleCount }
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
         while share > 4, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= max(1, share / 8) }
         for (log, count) in zip(logs, counts) where count > share {
-            log.state.withLock { $0.forgetIdleProducers(keeping: share) }
+            log.state.withLock { $0.forgetProducers { $0.keepVerifications(share) } }
+            var idle = log.state.withLock { $0.producers }.idle
+            // Between the pieces others get the lock.
+            while idle.count > share {
+                let piece = (0..<min(500, idle.count - share)).map { _ in idle.removeMin() }
+                log.state.withLock { state in
+                    state.forgetProducers { for one in piece { $0.forget(one.producerID, idleFrom: one.offset + 1) } }
+                }
+            }
         }
         return counts.contains { $0 > share } ? share : nil
     }

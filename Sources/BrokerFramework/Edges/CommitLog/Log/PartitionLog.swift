@@ -31,7 +31,6 @@ package final class PartitionLog: Sendable {
     private let isCleaningDue = Atomic(false)
     let hasDirectory: Atomic<Bool>
     let longHoldCount = Atomic(0)
-    let notedProducerWeight = Atomic(0)
     private let committed = Atomic<Offset>(0)
     /// Where the log begins at least after a crash, as whoever writes the checkpoints has said.
     package let securedStart = Atomic<Offset>(0)
@@ -135,9 +134,6 @@ package final class PartitionLog: Sendable {
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
     /// Whether it is being cut, or megabytes are being written, or about to be: who changes it next may wait for seconds.
     package var isHeldForLong: Bool { longHoldCount.load(ordering: .relaxed) > 0 }
-    /// How many thousands of producers it had when those were last limited. An append may sweep them all, 2 ms a thousand.
-    package var producerWeight: Int { notedProducerWeight.load(ordering: .relaxed) }
-    package var mayHoldUp: Bool { isHeldForLong || producerWeight > 0 }
     /// Why the log is offline or closed; nil while it works.
     package var failure: LogError? { state.withLock { $0.failure } }
     /// Whether the log is offline, or a write has failed within so many milliseconds. Of one that failed long ago nobody can tell

@@ -18,7 +18,8 @@ struct ProducerAppend {
     func commit(to table: inout ProducerStateTable, noting: (ProducerJournal.Entry) -> Void) -> [AbortedTransaction] {
         var aborted: [AbortedTransaction] = []
         for change in changes {
-            let before = table.commit(change.producer, raisesEpoch: change.raisesEpoch, ended: change.ended)
+            let before = table.commit(
+                change.producer, at: change.lastOffset, raisesEpoch: change.raisesEpoch, ended: change.ended)
             noting((change.lastOffset, change.producer.producerID, before))
             if let ended = change.ended, ended.isAborted {
                 aborted.append(

@@ -10,7 +10,7 @@ package struct ProducerStateTable: Sendable {
     /// A tree, since snapshots and readers share it: the next append would copy a whole dictionary, under the log's lock.
     private var producers: TreeDictionary<ProducerID, ProducerState> = [:]
     /// By where they begin. All but the first may have ended: clients choose how many there are, and in which order they end.
-    private var openTransactions: Heap<OpenTransaction> = []
+    private var openTransactions: Heap<Place> = []
     /// Transactions that have ended, but whose marker may still lie above the high watermark.
     private var endedTransactions: [EndedTransaction] = []
     private var verifications: [ProducerID: Verification] = [:]
@@ -18,11 +18,14 @@ package struct ProducerStateTable: Sendable {
     /// Where the last hole ends that the log was copied with, since it was opened.
     var holeEnd: Offset = 0
 
-    private struct OpenTransaction: Comparable, Sendable {
+    /// A producer, and where it has written.
+    struct Place: Comparable, Sendable {
         var producerID: ProducerID
-        var firstOffset: Offset
+        var offset: Offset
 
-        static func < (left: Self, right: Self) -> Bool { left.firstOffset < right.firstOffset }
+        static func < (left: Self, right: Self) -> Bool {
+            (left.offset, left.producerID) < (right.offset, right.producerID)
+        }
     }
 
     package struct EndedTransaction: Hashable, Sendable {
@@ -55,19 +58,19 @@ package struct ProducerStateTable: Sendable {
     }
 
     /// Where the oldest transaction begins that has no marker yet.
-    var firstOpenOffset: Offset? { openTransactions.min?.firstOffset }
+    var firstOpenOffset: Offset? { openTransactions.min?.offset }
 
     /// Takes over what an append made of a producer; `ended` if the append ended its transaction. Answers what was known before.
-    mutating func commit(_ producer: ProducerState, raisesEpoch: Bool, ended: EndedTransaction?) -> ProducerState? {
+    mutating func commit(
+        _ producer: ProducerState, at offset: Offset, raisesEpoch: Bool, ended: EndedTransaction?
+    ) -> ProducerState? {
         let before = producers.updateValue(producer, forKey: producer.producerID)
-        if before == nil, producers.count >= sweptCount + Self.maximumCount / 2 {
-            forgetIdle(keeping: Self.maximumCount / 2)
-        }
+        if before == nil { makeRoom(at: offset) }
         if let ended {
             dropEndedFromOpen()
             endedTransactions.append(ended)
         } else if let start = producer.transactionStart, before?.transactionStart != start {
-            openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start))
+            openTransactions.insert(Place(producerID: producer.producerID, offset: start))
         }
         guard !verifications.isEmpty, let verification = verifications[producer.producerID] else { return before }
         // Such a marker has the epoch of the next transaction, which the producer may have begun before the marker came here. Any other
@@ -85,12 +88,13 @@ package struct ProducerStateTable: Sendable {
         }
         dropEndedFromOpen()
         endedTransactions.removeAll { $0.lastOffset >= end }
-        (verifications, holeEnd) = ([:], min(holeEnd, end))
+        (verifications, holeEnd, newcomers.start) = ([:], min(holeEnd, end), min(newcomers.start, end))
+        sweep.end = min(sweep.end, end)
     }
 
     private mutating func dropEndedFromOpen() {
-        let isOver = { [producers] (open: OpenTransaction) in
-            producers[open.producerID]?.transactionStart != open.firstOffset
+        let isOver = { [producers] (open: Place) in
+            producers[open.producerID]?.transactionStart != open.offset
         }
         if openTransactions.count > 2 * producers.count { openTransactions.removeAll(where: isOver) }
         while openTransactions.min.map(isOver) == true { openTransactions.removeMin() }
@@ -98,29 +102,48 @@ package struct ProducerStateTable: Sendable {
 
     /// Clients may invent producers: each takes seven times the bytes of its batch in memory, for a day, and again after a start.
     private static let maximumCount = 100_000
-    /// How many the last sweep has left, half of that at least: each is paid for by as many new ones, though most may not be idle.
-    private var sweptCount = maximumCount / 2
+    /// The producers that came since the last sweep began: how many, and where the first has written.
+    private var newcomers: (count: Int, start: Offset) = (0, 0)
+    /// Who is yet to be looked at, and forgotten unless it has written from `end` on.
+    private var sweep: (left: [ProducerID], end: Offset) = ([], 0)
+
+    /// Forgets those after whose last batch half of the maximum have come. Each new one pays a part: the log's lock is held.
+    @inline(never)
+    private mutating func makeRoom(at offset: Offset) {
+        if newcomers.count == 0 { newcomers.start = offset }
+        newcomers.count += 1
+        if newcomers.count == Self.maximumCount / 2 {
+            (sweep, newcomers.count) = ((Array(producers.keys), newcomers.start), 0)
+        }
+        for _ in 0..<4 {
+            guard let id = sweep.left.popLast(), producers.count > Self.maximumCount / 2 else { return sweep.left = [] }
+            forget(id, idleFrom: sweep.end)
+        }
+    }
 
     var isEmpty: Bool { producers.isEmpty }
     var hasRouters: Bool { producers.keys.contains(where: RouterProducerID.contains) }
     var entryCount: Int { max(producers.count, verifications.count) }
-    /// How many entries `forgetIdle` could take.
+    /// Those that may be forgotten, the idlest first: by their places in the log, since clients choose their timestamps.
+    var idle: Heap<Place> {
+        Heap(
+            producers.values.lazy.filter(\.isForgettable).map {
+                Place(producerID: $0.producerID, offset: $0.lastOffset)
+            })
+    }
+    /// How many entries could be forgotten.
     var idleCount: Int { max(producers.values.count(where: \.isForgettable), verifications.count) }
 
-    @inline(never)
-    mutating func forgetIdle(keeping count: Int) {
-        // By their places in the log: clients choose their timestamps.
-        let idle = producers.values.filter(\.isForgettable).map { (offset: $0.lastOffset, id: $0.producerID) }
-        for producer in idle.sorted(by: { $0 < $1 }).dropLast(count) { producers[producer.id] = nil }
-        if verifications.count > count { keepVerifications(count) }
-        sweptCount = max(producers.count, Self.maximumCount / 2)
+    /// Forgets a producer that has not written from `offset` on, and has no open transaction.
+    mutating func forget(_ id: ProducerID, idleFrom offset: Offset) {
+        if let producer = producers[id], producer.isForgettable, producer.lastOffset < offset { producers[id] = nil }
     }
 
     /// Puts a producer in place as a snapshot has it.
     mutating func restore(_ producer: ProducerState) {
         let before = producers.updateValue(producer, forKey: producer.producerID)
         if let start = producer.transactionStart, before?.transactionStart != start {
-            openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start))
+            openTransactions.insert(Place(producerID: producer.producerID, offset: start))
         }
     }
 
@@ -180,7 +203,8 @@ package struct ProducerStateTable: Sendable {
     }
 
     /// Those of invented producers are never used.
-    private mutating func keepVerifications(_ count: Int) {
+    mutating func keepVerifications(_ count: Int) {
+        guard verifications.count > count else { return }
         verifications = verifications.filter { [nextGuard] in nextGuard - $0.value.token <= count }
     }
 

@@ -164,7 +164,7 @@ package final class Partition: Sendable {
     }
 
     /// Whether a write may hold up others for long.
-    var mayBeHeld: Bool { logs.threads != nil || log.mayHoldUp }
+    var mayBeHeld: Bool { logs.threads != nil || log.isHeldForLong }
 
     /// Runs `body` now, or on another thread if it might have to wait for that: the controller's must not.
     func whenFree(_ body: @escaping @Sendable () -> Void) {
@@ -243,7 +243,7 @@ package final class Partition: Sendable {
 
     /// Appends what a client sent for this partition, and lessens `room` by the work, counted in decompressed bytes.
     ///
-    /// - Throws: an error that `lacksRoom` if it is more: to decompress, to flush at a roll, to make files, to sweep producers, or to wake many.
+    /// - Throws: an error that `lacksRoom` if it is more: to decompress, to flush at a roll, to make files, or to wake many who wait.
     package func append(_ batch: ProducedBatch, room: inout Int) throws(PartitionError) -> AppendedBatch {
         let (settings, isGone, hasEnoughInSync, effort) = state.withLock { state in
             state.traffic.produceRequests &+= 1
@@ -261,15 +261,15 @@ package final class Partition: Sendable {
         let now = world.wallTime()
         var admitted: BatchAdmission.Admitted
         do throws(PartitionError) {
-            // To tell a fetch of the batch takes about as long as to decompress so many bytes; to sweep five producers counts as much.
-            if case let effort = effort &+ 200 &* log.producerWeight, effort > 16 {
+            // To tell a fetch of the batch takes about as long as to decompress so many bytes.
+            if effort > 16 {
                 guard room > 0 else { throw .lackOfRoom }
                 room -= min(room, 64 * effort)
             }
             admitted = try admit(batch, settings, now: now, room: &room)
             // Megabytes may have come first by now, and who seals such a segment flushes it: neither is for a bounded thread.
             if room < Int32.max,
-                log.isHeldForLong || settings.hasIntake && takingLog?.mayHoldUp == true
+                log.isHeldForLong || settings.hasIntake && takingLog?.isHeldForLong == true
                     || settings.config.flushMessages == 1 && takingLog?.rolls(before: admitted.header, now: now) == true
             {
                 throw .lackOfRoom

@@ -141,10 +141,10 @@ extension Partition {
         } ?? false
     }
 
-    /// What these records may cost beyond a write, counted in thousands of producers; to begin a log or a segment counts for ten.
-    func effort(toTake records: ByteBuffer) -> Int {
-        guard let first = try? RecordBatch(records).header else { return 0 }
-        return log.producerWeight + (log.logEndOffset == 0 || log.rolls(before: first, now: world.wallTime()) ? 10 : 0)
+    /// Whether these records begin the log, or a segment.
+    func makesFiles(for records: ByteBuffer) -> Bool {
+        guard let first = try? RecordBatch(records).header else { return false }
+        return log.logEndOffset == 0 || log.rolls(before: first, now: world.wallTime())
     }
 
     /// Where the leader's log begins, no epoch shows whether this one was like it before. What it knows of producers may

@@ -305,19 +305,19 @@ final class ReplicaFetcher: Sendable {
             return next()
         }
         surroundings.threads.copying.run { [self] in
-            var spent = 0
+            var fileMakerCount = 0
             for answer in answers {
-                let effort = answer.needsStart ? 0 : answer.partition.effort(toTake: answer.records)
-                spent += effort
-                if effort > 0, spent > Self.awaitedEffort { appendAside(answer) } else { take(answer) }
+                let makesFiles = !answer.needsStart && answer.partition.makesFiles(for: answer.records)
+                if makesFiles { fileMakerCount += 1 }
+                if makesFiles, fileMakerCount > Self.awaitedFileMakerCount { appendAside(answer) } else { take(answer) }
             }
             findStarts(answers.filter(\.needsStart))
             next()
         }
     }
 
-    /// So much of one answer is taken while the next request waits: 32 logs that begin or roll.
-    private static let awaitedEffort = 320
+    /// So many logs of one answer may begin or roll while the next request waits.
+    private static let awaitedFileMakerCount = 32
 
     private func take(_ answer: Answer) {
         let (partition, asked) = (answer.partition, answer.asked)
