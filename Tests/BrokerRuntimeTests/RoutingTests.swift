@@ -219,6 +219,39 @@ struct RoutingTests {
         await broker.stop()
     }
 
+    /// In the last case the codecs alternate.
+    @Test(.timeLimit(.minutes(1)), arguments: [(20 << 20, 0, 7), (0, 200_000, 20), (0, 0, 3955)])
+    func `who has put much work before the others is sent back, and they are not`(
+        byteCount: Int, headerCount: Int, takenCount: Int
+    ) async throws {
+        let broker = try await TestBroker().start()
+        let client = try await TestClient(broker)
+        try await client.create("t", partitions: 2, configs: Self.vip)
+        let left = DispatchSemaphore(value: 0)
+        for _ in 0..<50 { broker.partitions.routers.run(for: "") { left.wait() } }
+        var builder = RecordBatchBuilder()
+        builder.append(
+            timestamp: 1000, key: nil, value: ByteBuffer(repeating: 0, count: byteCount),
+            headers: Array(repeating: .init(key: "", value: nil), count: headerCount))
+        let batches = try [builder.build(.zstd), builder.build(byteCount + headerCount > 0 ? .zstd : .none)]
+        let sender = LocalSender(RequestContext(principal: "User:a", host: "", listener: "", clientID: nil))
+        func refusal(of number: Int, by partition: PartitionIndex) -> ErrorCode? {
+            let bytes = ByteBuffer(bytes: batches[number % 2].readableBytesView)
+            var room = Int.max
+            do throws(PartitionError) {
+                _ = try broker.partitions.leading("t", partition)
+                    .append(ProducedBatch(bytes, version: 9, acks: .leader, sender: sender), room: &room)
+                return nil
+            } catch { return error.code }
+        }
+        #expect((0...takenCount).first { refusal(of: $0, by: 0) != nil } == takenCount)
+        #expect(refusal(of: 0, by: 1) == .notEnoughReplicas)
+        #expect(try await send(["acme"], by: client).errorCode == .none)
+        for _ in 0..<50 { left.signal() }
+        while refusal(of: 0, by: 1) != nil { await Task.yield() }
+        await broker.stop()
+    }
+
     @Test func `an intake lets go of what has arrived`() async throws {
         let clock = VirtualClock(start: 1_700_000_000_000)
         let storage = CrashStorage()

@@ -61,14 +61,14 @@ struct ConnectionBudgets {
     }
 }
 
-/// The bytes of requests that are in hand, over all connections.
-final class InFlightBudget: Sendable {
-    let limit: Int
+/// Bytes that are in hand for clients, over all connections; and what counts against each owner.
+package final class InFlightBudget: Sendable {
+    package let limit: Int
     private let taken = Atomic<Int>(0)
     private let overdrawn = Atomic(0)
     private let credits = Mutex<[String: Int]>([:])
 
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
     var isExhausted: Bool { taken.load(ordering: .relaxed) >= limit }
     /// Negative if it is overdrawn.
@@ -96,15 +96,15 @@ final class InFlightBudget: Sendable {
     /// Whether all owners together have less than the limit.
     var mayLendToAnybody: Bool { credits.withLock { $0.values.reduce(0, +) < limit } }
 
-    func credit(of owner: String) -> Int { credits.withLock { $0[owner] ?? 0 } }
+    package func credit(of owner: String) -> Int { credits.withLock { $0[owner] ?? 0 } }
 
     /// Counts against an owner for as long as somebody holds it.
-    final class Credit: Sendable {
+    package final class Credit: Sendable {
         private let budget: InFlightBudget
         private let owner: String
         private let byteCount: Int
 
-        init(_ byteCount: Int, of owner: String, in budget: InFlightBudget) {
+        package init(_ byteCount: Int, of owner: String, in budget: InFlightBudget) {
             (self.budget, self.owner, self.byteCount) = (budget, owner, byteCount)
             budget.credits.withLock { $0[owner, default: 0] += byteCount }
         }

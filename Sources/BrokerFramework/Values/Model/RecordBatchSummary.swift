@@ -9,6 +9,8 @@ public struct RecordBatchSummary: Hashable, Sendable {
     public var minTimestamp: Timestamp
     /// The index of the first record without a key, if one has none.
     public var firstRecordWithoutKey: Int?
+    /// Of all records together.
+    public var headerCount: Int
 }
 
 extension RecordBatch {
@@ -67,6 +69,7 @@ extension RecordBatch {
         guard position == bytes.count else { throw .trailingBytes(bytes.count - position) }
         return RecordBatchSummary(
             maxTimestamp: maxTimestamp, offsetDeltaOfMaxTimestamp: offsetDeltaOfMaxTimestamp,
-            minTimestamp: minTimestamp, firstRecordWithoutKey: firstRecordWithoutKey < 0 ? nil : firstRecordWithoutKey)
+            minTimestamp: minTimestamp, firstRecordWithoutKey: firstRecordWithoutKey < 0 ? nil : firstRecordWithoutKey,
+            headerCount: RecordBatch.maximumItemCount &- headersLeft)
     }
 }

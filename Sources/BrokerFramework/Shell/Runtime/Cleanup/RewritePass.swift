@@ -236,7 +236,6 @@ package struct RewritePass {
         var builder = RecordBatchBuilder(baseOffset: old.baseOffset)
         builder.deleteHorizon = horizon
         for record in kept { builder.append(record) }
-        var payload = builder.payload
         guard let first = kept.first else { return nil }
         var header = old
         header.recordCount = Int32(kept.count)
@@ -245,14 +244,7 @@ package struct RewritePass {
         header.attributes.subtract(.deleteHorizon)
         if horizon != nil { header.attributes.insert(.deleteHorizon) }
         let compression = old.attributes.compression
-        if compression != .none {
-            var compressed = ByteBuffer()
-            let level = compression.modestLevel(for: payload.readableBytes)
-            guard (try? codecs[compression]?.compress(payload, level: level, into: &compressed)) != nil else {
-                return nil
-            }
-            payload = compressed
-        }
-        return RecordBatchBuilder.assemble(header: header, payload: payload)
+        let payload = compression == .none ? builder.payload : codecs.compressed(builder.payload, as: compression)
+        return payload.map { RecordBatchBuilder.assemble(header: header, payload: $0) }
     }
 }

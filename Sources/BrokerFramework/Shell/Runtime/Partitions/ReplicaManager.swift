@@ -2,6 +2,7 @@ import BrokerCommitLog
 internal import BrokerController
 package import BrokerMetadata
 package import BrokerModel
+internal import BrokerNetwork
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerReplication
@@ -87,6 +88,8 @@ package final class ReplicaManager: Sendable {
     let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
     let (routed, placing) = (TopicShares(limit: 128 << 20), TopicShares(limit: 512))
+    /// What each owner has sent to a topic and is yet to be routed, as `Admitted.effort` counts it: a second or two of work at most.
+    let unrouted = InFlightBudget(limit: 128 << 20)
     let placingTurns = TurnsByName()
     /// As of the last round: strangers may ask.
     let isRoutingStalled = Atomic(false)

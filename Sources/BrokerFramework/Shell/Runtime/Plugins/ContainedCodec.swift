@@ -20,8 +20,9 @@ struct ContainedCodec: CompressionCodec {
 
     func decompress(_ bytes: ByteBuffer, limit: Int, into output: inout ByteBuffer) throws(CodecError) {
         let start = output.readableBytes
+        // Bytes that make no output take time, too.
         let flaw = try call(
-            decompressing, for: min(limit, bytes.readableBytes << 10),
+            decompressing, for: min(limit, bytes.readableBytes << 10) + 16 * bytes.readableBytes,
             flaw: { made in made > limit ? "made more bytes than it was allowed to" : nil }
         ) {
             () throws(CodecError) in
@@ -58,7 +59,11 @@ extension PluginContainment {
     }
 }
 
-extension CompressionType {
-    /// The level where other topics wait for their turn: a topic's own can take minutes for a few megabytes.
-    func modestLevel(for byteCount: Int) -> Int? { self == .gzip && byteCount > 16 << 20 ? 1 : nil }
+extension TopicCodecs {
+    /// Compresses what the broker has put together itself: much of it only quickly. Nil if there is no codec, or it fails.
+    func compressed(_ payload: ByteBuffer, as type: CompressionType) -> ByteBuffer? {
+        var output = ByteBuffer()
+        let level = type == .gzip && payload.readableBytes > 16 << 20 ? 1 : nil
+        return (try? self[type]?.compress(payload, level: level, into: &output)) == nil ? nil : output
+    }
 }

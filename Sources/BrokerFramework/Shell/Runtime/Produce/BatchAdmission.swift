@@ -17,6 +17,8 @@ package struct BatchAdmission: Sendable {
         package var header: RecordBatchHeader
         /// How many more bytes than were sent count against a quota: its topic may have decompressed it ten thousandfold.
         var surcharge = 0
+        /// What it takes to route, counted in decompressed bytes; 0 unless its topic routes.
+        var effort = 0
     }
 
     /// The most that one batch may decompress to. Kafka has no such limit, and so no defence.
@@ -81,11 +83,17 @@ package struct BatchAdmission: Sendable {
         if config.timestampType == .createTime {
             try checkTimestamps(summary, batch, payload, config: config, now: now)
         }
-        let admitted = try admitted(
+        var admitted = try admitted(
             batch, payload: payload, compression: compression, target: target, summary: summary, config: config)
         // Interceptors and another codec may have added to it; Kafka looks again, too.
         try checkSize(admitted.header, config, isIntercepted: intercept != nil)
-        if config.partitionerMode == .route { try checkRoutable(admitted.header, payload, config) }
+        if config.partitionerMode == .route {
+            try checkRoutable(admitted.header, payload, config)
+            // Each 16 KiB of small batches are a decision, which waits for other brokers twice.
+            let (byteCount, recordCount) = (payload.readableBytes, Int(admitted.header.recordCount))
+            admitted.effort =
+                1024 + byteCount + 2 * min(byteCount, 16 << 10) + 128 * recordCount + 32 * summary.headerCount
+        }
         return admitted
     }
 

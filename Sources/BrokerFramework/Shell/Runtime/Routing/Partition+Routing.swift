@@ -18,7 +18,11 @@ extension Partition {
         let router = try router()
         if let answer = try carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
         let room = router.intake.logs.intakeRoom.load(ordering: .relaxed)
-        if router.isFull || room < .max && router.intake.log.byteCount > room {
+        // Others' records wait behind a batch, which may be routed much more slowly than it is taken in.
+        let (owner, unrouted) = (sender.connection?.owner, partitions?.unrouted)
+        let share = "\(id) \(owner ?? "")"
+        let isAhead = unrouted.map { $0.credit(of: share) > $0.limit } ?? true
+        if router.isFull || room < .max && router.intake.log.byteCount > room || isAhead && !router.waitsForPartition {
             throw PartitionError(
                 .notEnoughReplicas,
                 "Too many records wait to be routed: they come too fast for the disk's free room or the partitioner, or the broker's log says why."
@@ -28,7 +32,10 @@ extension Partition {
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.
         let newest = try? RecordBatch(batch)
-        router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil, of: sender.connection?.owner)
+        let codec = Int(admitted.header.attributes.compression.rawValue)
+        let effort = admitted.effort + (router.lastCodec.exchange(codec, ordering: .relaxed) == codec ? 0 : 32 << 10)
+        let credit = isAhead ? nil : unrouted.map { InFlightBudget.Credit(effort, of: share, in: $0) }
+        router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil, of: owner, (taken.end, credit))
         return AppendedBatch(
             partition: self, baseOffset: -1, end: taken.end, logAppendTime: -1, logStartOffset: log.logStartOffset,
             isAcknowledged: false)

@@ -100,10 +100,7 @@ struct RoutedBatch: Sendable {
 extension TopicSettings {
     /// The batch, compressed if its topic's codec can do it.
     func compressed(_ builder: RecordBatchBuilder, as compression: CompressionType) -> ByteBuffer {
-        var payload = ByteBuffer()
-        guard compression != .none, let codec = plugins.codecs[compression],
-            case let level = compression.modestLevel(for: builder.payload.readableBytes),
-            (try? codec.compress(builder.payload, level: level, into: &payload)) != nil
+        guard compression != .none, let payload = plugins.codecs.compressed(builder.payload, as: compression)
         else { return builder.build() }
         return builder.build(payload: payload, compression: compression)
     }

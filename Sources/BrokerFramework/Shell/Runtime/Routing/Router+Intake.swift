@@ -1,4 +1,5 @@
 import BrokerCommitLog
+import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
 import Logging
@@ -40,11 +41,12 @@ extension Router {
     func visit(
         from start: Offset, to end: Offset, _ body: (RecordBatch) throws(PartitionError) -> Bool
     ) throws(PartitionError) {
-        var offset = start
+        // At first little: the very first batch may be enough.
+        var (offset, most) = (start, 1 << 12)
         while offset < end {
             var (batches, damage): ([RecordBatch], String?) = ([], nil)
             do throws(LogError) {
-                batches = try intake.log.soundBatches(from: offset, maxBytes: 1 << 17, upperBound: end) { damage = $0 }
+                batches = try intake.log.soundBatches(from: offset, maxBytes: most, upperBound: end) { damage = $0 }
             } catch { throw PartitionError(error) }
             // The log may have been cut and filled anew by then.
             if isOver { throw PartitionError(.notLeaderOrFollower) }
@@ -57,7 +59,24 @@ extension Router {
             for batch in batches where batch.header.nextOffset > offset {
                 guard try body(batch) else { return }
             }
-            offset = last.header.nextOffset
+            (offset, most) = (last.header.nextOffset, min(4 * most, 1 << 17))
         }
+    }
+
+    /// Whether everything is where it was to be brought: after a restart that is so for most, which need not be read then.
+    func hasArrived(_ decision: RoutingDecision) -> Bool {
+        let producer = RouterProducerID.of(source.partition, at: decision.offsets.lowerBound, in: decision.leaderEpoch)
+        let image = partitions?.metadata.image.topics[topic]
+        return Set(decision.runs.map(\.partition)).allSatisfy { partition in
+            guard let partition = partitions?.onOwnDisk(image, partition) else { return false }
+            return partition.log.hasPassed(producer, epoch: decision.epoch, sequence: decision.sequence)
+                && partition.isAcknowledged(below: partition.log.logEndOffset)
+        }
+    }
+
+    /// Whether one of the topic's partitions takes nothing: then it is not the sender's fault that much waits.
+    var waitsForPartition: Bool {
+        let count = partitions?.metadata.image.topics[topic]?.partitions.count ?? 0
+        return (0..<count).contains { partitions?.takesNothing(topic, PartitionIndex($0)) == true }
     }
 }

@@ -1,6 +1,7 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
+import BrokerNetwork
 import BrokerPrimitives
 import BrokerWorld
 import DequeModule
@@ -41,6 +42,8 @@ final class Router: Sendable {
         var isBehind = false
         /// How many bytes wait for a decision, at most; and how many may, once it was found at work.
         var backlog: (byteCount: Int64, room: Int64) = (0, .max)
+        /// What the batches behind `position` count against their senders, by where they end.
+        var credits: Deque<(end: Offset, credit: InFlightBudget.Credit)> = []
         /// Why it does not go on.
         var problem: PartitionError?
         /// The partitions that lack their part of the oldest decision, if that was tried.
@@ -65,12 +68,14 @@ final class Router: Sendable {
     /// Of the partition that clients send to.
     let source: TopicPartition
     let intake: Partition
-    private let topic: TopicID
-    private weak let partitions: ReplicaManager?
+    let topic: TopicID
+    weak let partitions: ReplicaManager?
     private let lane: SideLane
     private let timers: Timers
     private let world: World
     let logger: Logger
+    /// The codec of the batch that came last: one of another is a decision of its own.
+    let lastCodec = Atomic<Int>(0)
     private let state = Mutex(State())
 
     init(from source: Partition, by intake: Partition, partitions: ReplicaManager, lane: SideLane) {
@@ -89,11 +94,14 @@ final class Router: Sendable {
     /// Something was appended to the intake, or may be left there.
     ///
     /// - Parameter batch: the newest, as it lies in the log.
-    func advance(with batch: RecordBatch? = nil, of owner: String? = nil) {
+    func advance(
+        with batch: RecordBatch? = nil, of owner: String? = nil, _ owed: (Offset, InFlightBudget.Credit?) = (0, nil)
+    ) {
         guard partitions?.isRouting.load(ordering: .acquiring) == true else { return }
         let (begins, unowned) = state.withLock { state in
             state.hasNews = true
             if let owner { state.owner = owner }
+            if case (let end, let credit?) = owed, !state.isOver { state.credits.append((end, credit)) }
             state.backlog.byteCount += Int64(batch?.buffer.readableBytes ?? 0)
             if !state.isRunning, let bytes = batch?.buffer, bytes.readableBytes <= 4 << 10 {
                 // A slice would keep its whole request.
@@ -175,7 +183,7 @@ final class Router: Sendable {
     func end() {
         state.withLock { state in
             // It holds the partitions that hold this.
-            (state.isOver, state.release) = (true, nil)
+            (state.isOver, state.release, state.credits) = (true, nil, [])
             return state.waiting.settled()
         }.give()
     }
@@ -250,6 +258,7 @@ final class Router: Sendable {
         while true {
             let (position, written) = state.withLock { state in
                 state.hasNews = false
+                while let end = state.credits.first?.end, end <= state.position ?? 0 { state.credits.removeFirst() }
                 return (state.position, state.decisions.first)
             }
             guard let position else {
@@ -307,17 +316,6 @@ final class Router: Sendable {
             return true
         }
         state.withLock { ($0.position, $0.decisions, $0.backlog.byteCount) = (start, decisions, byteCount) }
-    }
-
-    /// Whether everything is where it was to be brought: after a restart that is so for most, which need not be read then.
-    private func hasArrived(_ decision: RoutingDecision) -> Bool {
-        let producer = RouterProducerID.of(source.partition, at: decision.offsets.lowerBound, in: decision.leaderEpoch)
-        let image = partitions?.metadata.image.topics[topic]
-        return Set(decision.runs.map(\.partition)).allSatisfy { partition in
-            guard let partition = partitions?.onOwnDisk(image, partition) else { return false }
-            return partition.log.hasPassed(producer, epoch: decision.epoch, sequence: decision.sequence)
-                && partition.isAcknowledged(below: partition.log.logEndOffset)
-        }
     }
 
     private func decide(on records: RoutedRecords) throws(PartitionError) -> Work {
