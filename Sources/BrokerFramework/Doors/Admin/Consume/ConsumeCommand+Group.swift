@@ -43,19 +43,16 @@ extension ConsumeCommand {
 }
 
 /// An assignor by its name.
-enum AssignorName: String, ExpressibleByArgument, CaseIterable, Sendable {
-    case range
-    case roundrobin
-    case sticky
-    case cooperativeSticky = "cooperative-sticky"
+struct AssignorName: ExpressibleByArgument, Sendable {
+    private static let all: [any PartitionAssignor] =
+        [RangeAssignor(), RoundRobinAssignor(), StickyAssignor(), CooperativeStickyAssignor()]
+    static var allValueStrings: [String] { all.map(\.name) }
+    static var defaultCompletionKind: CompletionKind { .list(allValueStrings) }
+    let value: any PartitionAssignor
 
-    var value: any PartitionAssignor {
-        switch self {
-        case .range: RangeAssignor()
-        case .roundrobin: RoundRobinAssignor()
-        case .sticky: StickyAssignor()
-        case .cooperativeSticky: CooperativeStickyAssignor()
-        }
+    init?(argument: String) {
+        guard let named = Self.all.first(where: { $0.name == argument }) else { return nil }
+        value = named
     }
 }
 

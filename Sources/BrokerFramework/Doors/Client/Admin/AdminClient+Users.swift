@@ -42,6 +42,9 @@ extension AdminClient {
     public func setPassword(
         _ password: String, of user: String, for mechanisms: [any ScramMechanism & Plugin], iterations: Int = 8192
     ) async throws(ClientError) {
+        guard (1...Int(Int32.max)).contains(iterations) else {
+            throw ClientError(.invalidArgument, "\(iterations) is no number of iterations; Kafka takes 4096 to 16384.")
+        }
         var upsertions: [AlterUserScramCredentialsRequest.ScramCredentialUpsertion] = []
         for mechanism in mechanisms {
             // Text, as that of Kafka's tools: some clients take nothing else.

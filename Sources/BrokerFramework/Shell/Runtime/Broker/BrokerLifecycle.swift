@@ -26,7 +26,7 @@ final class BrokerLifecycle: Sendable {
     private let logger: Logger
     private let controlPlane: any EventLoop
     private let threads: any WorkThreads
-    private let isLooking = Atomic(false)
+    private let looks = TurnsByName()
     private let repetitions = Mutex<[Timers.Timer?]>([])
     private let isBeating = Atomic(false)
     /// Of the metadata in which no election was found to wait for this broker.
@@ -194,13 +194,7 @@ final class BrokerLifecycle: Sendable {
     }
 
     /// Apart from the heartbeat and the network threads: it waits for who writes to logs, and there may be hundreds of thousands.
-    private func beginLook() {
-        if isLooking.exchange(true, ordering: .acquiring) { return }
-        threads.run { [self] in
-            lookAtLogs()
-            isLooking.store(false, ordering: .releasing)
-        }
-    }
+    private func beginLook() { looks.run("", mostWaiting: 0, on: threads.run, lookAtLogs) }
 
     private func lookAtLogs() {
         if isSuperseded { return }

@@ -1,6 +1,7 @@
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -18,7 +19,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     /// What one heartbeat finds for its group's patterns serves all that wait behind it.
     private let refreshing = TurnsByName()
     /// By owner, the bytes of what was found for heartbeats that are not answered yet.
-    private let foundByteCounts = UnfairMutex<[String: Int]>([:])
+    private let unanswered = InFlightBudget(limit: 256 << 20)
     private let world: World
     private static let busy = KafkaError(.coordinatorLoadInProgress, "Patterns are being looked up; try again.")
 
@@ -106,16 +107,11 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                     goOn(with: search, for: call, isKept: isKept) { found in
                         var informed = heartbeat
                         informed.matchers = found.matchers
-                        let byteCount = found.byteCount
-                        foundByteCounts.withLock { $0.add(byteCount, to: call.owner) }
+                        let credit = InFlightBudget.Credit(found.byteCount, of: call.owner, in: unanswered)
                         // The group has a new pattern only when that is written down.
                         let kept = pattern.isEmpty ? nil : turn
                         withExtendedLifetime(turn) {
-                            submit(informed, call, isKept: isKept) {
-                                withExtendedLifetime(kept) {
-                                    foundByteCounts.withLock { $0.add(-byteCount, to: call.owner) }
-                                }
-                            }
+                            submit(informed, call, isKept: isKept) { withExtendedLifetime((kept, credit)) {} }
                         }
                     }
                 }
@@ -146,7 +142,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         then: @escaping @Sendable (TopicSearch) -> Void
     ) {
         let waitingCount = searches.usual.count(of: call.owner) + searches.costly.count(of: call.owner)
-        guard waitingCount * search.byteCount + foundByteCounts.withLock({ $0[call.owner] ?? 0 }) < 256 << 20 else {
+        guard waitingCount * search.byteCount + unanswered.credit(of: call.owner) < unanswered.limit else {
             return call.respond(ConsumerGroupHeartbeatResponse(Self.busy))
         }
         inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call, isKept: isKept) {

@@ -82,8 +82,7 @@ package final class PluginContainment: Sendable {
     /// Of the storage of that name, where it is not the broker's own.
     package func threads(ofStorage name: String) -> StorageThreads {
         state.withLock { state in
-            if let threads = state.storageThreads[name] { return threads }
-            let threads = StorageThreads()
+            let threads = state.storageThreads[name] ?? StorageThreads()
             state.storageThreads[name] = threads
             return threads
         }

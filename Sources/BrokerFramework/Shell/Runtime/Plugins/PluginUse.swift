@@ -121,16 +121,9 @@ package final class PluginUse: Sendable {
     ) -> (result: Result<Answer, Failure>, problem: String?, took: Int64) {
         monitor.begin(self, at: begun, extra: extra)
         let outer = monitor.trace.enter()
-        let result: Result<Answer, Failure>
+        let result = Result(catching: body)
         var problem: String?
-        do throws(Failure) {
-            let answer = try body()
-            result = .success(answer)
-            problem = flaw(answer)
-        } catch {
-            result = .failure(error)
-            problem = fault(error)
-        }
+        do throws(Failure) { problem = flaw(try result.get()) } catch { problem = fault(error) }
         monitor.trace.leave(to: outer)
         let end = monitor.world.monotonicNanoseconds()
         let took = end - begun - extra
