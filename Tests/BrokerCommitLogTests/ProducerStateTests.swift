@@ -236,6 +236,16 @@ struct ProducerStateTests {
         }
     }
 
+    @Test func `what is late for an aborted transaction stays out when its producer is forgotten`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.verifiesTransactions = true })
+        let late = log.startVerification(7, epoch: 0, raisesEpoch: true, sequence: 0, now: 0)
+        _ = log.startVerification(7, epoch: 1, raisesEpoch: true, sequence: 0, now: 0)
+        try log.append(marker(7, epoch: 1, commits: false), origin: .marker(raisesEpoch: true))
+        for other: ProducerID in 10..<20 { try log.append(idempotent(0, producer: other)) }
+        #expect(PartitionLog.limitProducers(of: [log], to: 8) != nil)
+        #expect(throws: LogError.self) { try log.append(idempotent(0, transactional: true), origin: .client(late)) }
+    }
+
     @Test func `a marker in the epoch of its transaction spoils the guard of a producer that should raise it`() throws {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.verifiesTransactions = true })
         let late = log.startVerification(7, epoch: 0, raisesEpoch: true, sequence: 0, now: 0)

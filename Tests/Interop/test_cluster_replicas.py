@@ -122,6 +122,19 @@ def test_a_node_says_that_its_routed_records_wait_until_they_have_arrived(cluste
     until(lambda: "routing" not in Door.of(cluster[1]).get("/readyz")[1], 30, 0.2, "the records to arrive")
 
 
+@pytest.mark.timeout(120)
+def test_what_waits_for_a_partition_that_is_away_does_not_count_against_its_sender(cluster):
+    topic = fresh()
+    with cluster[1].connect(60) as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": topic, "configs": [{"name": "partitioner.mode", "value": "route"}],
+                                             "assignments": [{"index": index, "brokers": [index + 1]} for index in (0, 1)]}])
+        until_known(cluster.values(), topic)
+        cluster[2].stop()
+        records = batch([Record(bytes(2 << 20), b"%d" % key) for key in range(10)], codec=ZSTD)
+        for _ in range(20):
+            until(lambda: produce(wire, topic, records).error == 0, 20, 0.2, "20 MiB more to be taken")
+
+
 def test_replicas_are_moved_off_a_dead_broker_at_a_rate(cluster, tmp_path):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 1})
     cluster[2].stop()

@@ -269,14 +269,15 @@ def test_twenty_kills_neither_lose_nor_double_nor_misplace_a_record(executable, 
 def test_routers_that_wait_do_not_all_keep_their_records_in_memory(start_broker):
     """Each of these batches has 300 bytes, and takes 20 MB as a record."""
     broker = start_broker()
-    name = create_topic(broker, partitions=40, partitioner="round-robin", partitioner_mode="route", flush_messages=1)
+    # Of one topic a user may have eight such waiting.
+    names = [create_topic(broker, partitions=8, partitioner="round-robin", partitioner_mode="route", flush_messages=1) for _ in range(5)]
     body = bytes(3) + varint(-1) * 2 + varint(500_000) + (varint(0) + varint(-1)) * 500_000
     records = batch(codec=ZSTD, payload=compress(ZSTD, varint(len(body)) + body))
     with broker.connect(timeout=120) as wire:
         answer = wire.call(PRODUCE, 9, timeout=100_000, topics=[{
-            "name": name, "partitions": [{"index": index, "records": records} for index in range(40)]}])
-        assert {row.error for row in answer.topics[0].partitions} == {0}
-        until(lambda: sum(end_offset(wire, name, index) for index in range(40)) == 40, 120, what="all to arrive")
+            "name": name, "partitions": [{"index": index, "records": records} for index in range(8)]} for name in names])
+        assert {row.error for topic in answer.topics for row in topic.partitions} == {0}
+        until(lambda: sum(end_offset(wire, name, index) for name in names for index in range(8)) == 40, 120, what="all to arrive")
     assert broker.peak_rss() < 450 << 20
 
 

@@ -136,7 +136,9 @@ package struct ProducerStateTable: Sendable {
 
     /// Forgets a producer that has not written from `offset` on, and has no open transaction.
     mutating func forget(_ id: ProducerID, idleFrom offset: Offset) {
-        if let producer = producers[id], producer.isForgettable, producer.lastOffset < offset { producers[id] = nil }
+        guard let producer = producers[id], producer.isForgettable, producer.lastOffset < offset else { return }
+        // A guard may be from before its last marker, and only its epoch would keep out what comes late with that.
+        (producers[id], verifications[id]) = (nil, nil)
     }
 
     /// Puts a producer in place as a snapshot has it.

@@ -89,10 +89,9 @@ package struct BatchAdmission: Sendable {
         try checkSize(admitted.header, config, isIntercepted: intercept != nil)
         if config.partitionerMode == .route {
             try checkRoutable(admitted.header, payload, config)
-            // Each 16 KiB of small batches are a decision, which waits for other brokers twice.
-            let (byteCount, recordCount) = (payload.readableBytes, Int(admitted.header.recordCount))
-            admitted.effort =
-                1024 + byteCount + 2 * min(byteCount, 16 << 10) + 128 * recordCount + 32 * summary.headerCount
+            // Each 16 KiB of small batches are a decision, which waits for other brokers twice; and gzip is slow to make.
+            let bytes = payload.readableBytes * (target == .gzip ? 8 : 1) + 2 * min(payload.readableBytes, 16 << 10)
+            admitted.effort = 1024 + bytes + 128 * Int(admitted.header.recordCount) + 32 * summary.headerCount
         }
         return admitted
     }

@@ -22,7 +22,7 @@ extension Partition {
         let (owner, unrouted) = (sender.connection?.owner, partitions?.unrouted)
         let share = "\(id) \(owner ?? "")"
         let isAhead = unrouted.map { $0.credit(of: share) > $0.limit } ?? true
-        if router.isFull || room < .max && router.intake.log.byteCount > room || isAhead && !router.waitsForPartition {
+        if router.isFull || room < .max && router.intake.log.byteCount > room || isAhead {
             throw PartitionError(
                 .notEnoughReplicas,
                 "Too many records wait to be routed: they come too fast for the disk's free room or the partitioner, or the broker's log says why."
@@ -34,7 +34,7 @@ extension Partition {
         let newest = try? RecordBatch(batch)
         let codec = Int(admitted.header.attributes.compression.rawValue)
         let effort = admitted.effort + (router.lastCodec.exchange(codec, ordering: .relaxed) == codec ? 0 : 32 << 10)
-        let credit = isAhead ? nil : unrouted.map { InFlightBudget.Credit(effort, of: share, in: $0) }
+        let credit = unrouted.map { InFlightBudget.Credit(effort, of: share, in: $0) }
         router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil, of: owner, (taken.end, credit))
         return AppendedBatch(
             partition: self, baseOffset: -1, end: taken.end, logAppendTime: -1, logStartOffset: log.logStartOffset,

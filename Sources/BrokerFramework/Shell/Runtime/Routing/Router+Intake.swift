@@ -73,10 +73,4 @@ extension Router {
                 && partition.isAcknowledged(below: partition.log.logEndOffset)
         }
     }
-
-    /// Whether one of the topic's partitions takes nothing: then it is not the sender's fault that much waits.
-    var waitsForPartition: Bool {
-        let count = partitions?.metadata.image.topics[topic]?.partitions.count ?? 0
-        return (0..<count).contains { partitions?.takesNothing(topic, PartitionIndex($0)) == true }
-    }
 }

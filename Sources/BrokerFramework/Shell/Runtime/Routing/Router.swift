@@ -195,6 +195,8 @@ final class Router: Sendable {
         guard !isOver else { return }
         let (missing, owner) = state.withLock { ($0.missing, $0.owner) }
         let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.takesNothing(topic, $0) == true }
+        // That much waits for a partition that is away is not its senders' doing.
+        if isInVain { state.withLock { $0.credits = [] } }
         // One owner's topics can hold all that there is.
         let mayGoOn = partitions.map { $0.routed.hasRoom(for: topic) || room < .max && $0.routed.holdsNothing(owner) }
         guard mayGoOn != false, !isInVain else { return runLater() }
