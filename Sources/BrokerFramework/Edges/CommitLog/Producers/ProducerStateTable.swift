@@ -14,7 +14,7 @@ package struct ProducerStateTable: Sendable {
     /// Transactions that have ended, but whose marker may still lie above the high watermark.
     private var endedTransactions: [EndedTransaction] = []
     private var verifications: [ProducerID: Verification] = [:]
-    private var nextGuard: UInt64 = 1
+    private var nextGuard: UInt64 = 0
     /// Where the last hole ends that the log was copied with, since it was opened.
     var holeEnd: Offset = 0
 
@@ -196,6 +196,8 @@ package struct ProducerStateTable: Sendable {
             return VerificationGuard(token: known.token)
         }
         if verifications.count >= Self.maximumCount { keepVerifications(Self.maximumCount / 2) }
+        // A request may still hold a guard of the table that this log had before a cut.
+        if nextGuard == 0 { nextGuard = UInt64(clamping: now.milliseconds) << 16 }
         // Anybody can name a higher epoch: that must not spoil the guard which the producer holds.
         let token = verifications[producerID]?.token ?? nextGuard
         nextGuard += 1
