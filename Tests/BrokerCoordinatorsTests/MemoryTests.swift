@@ -65,6 +65,16 @@ struct MemoryTests {
         #expect(bench.shard.memory.byteCount == 0)
     }
 
+    @Test func `an id that is not ASCII counts as one that is sixteen times as long`() {
+        let counts = [String(repeating: "\u{1F82}", count: 20), String(repeating: "g", count: 960)].map { name in
+            let bench = GroupBench(room: 1 << 20)
+            bench.commit(name, 1)
+            return bench.shard.memory.byteCount
+        }
+        // But for the one copy that is in memory.
+        #expect(counts[1] - counts[0] == 900)
+    }
+
     @Test func `who has used up the room leaves a little to each other user`() throws {
         let bench = GroupBench(room: 16 << 20)
         func count(of owner: String) -> Int {

@@ -46,8 +46,8 @@ package struct GroupSettings: Sendable {
     /// How many members a group may have whatever is configured: one step may write records of all, each with the group's id.
     static func mostMembers(of id: String) -> Int { (16 << 20) / (512 + weight(of: id)) }
 
-    /// As how many bytes a group's id counts: one that is not ASCII is normalized for each record.
-    static func weight(of id: String) -> Int { id.utf8.count * (id.utf8.count > 64 && !id.isASCII ? 16 : 1) }
+    /// As how many bytes an id counts: one that is not ASCII is normalized whenever it is looked up, as for each record.
+    static func weight(of id: String) -> Int { id.utf8.count * (id.isASCII ? 1 : 16) }
 
     package init() {}
 }

@@ -82,7 +82,7 @@ private let overhead = 1_000
 
 extension String {
     /// What a long name counts beyond its bytes, so that all of them together fit into one answer that lists them.
-    var listingByteCount: Int { 7 * max(0, utf8.count - 32) }
+    var listingByteCount: Int { 7 * max(0, GroupSettings.weight(of: self) - 32) }
 
     /// What a member's id counts: its records and timers repeat it.
     fileprivate var repeatedByteCount: Int { utf8.count + 7 * max(0, utf8.count - 256) }
@@ -93,7 +93,7 @@ extension OffsetCommitKey {
 
     /// Of an offset under this key. A long id counts though memory has it once: each tombstone repeats it, and all may come in one step.
     func byteCount(metadata: String) -> Int {
-        max(Self.byteCount, group.utf8.count) + topic.utf8.count + metadata.utf8.count
+        max(Self.byteCount, GroupSettings.weight(of: group)) + topic.utf8.count + metadata.utf8.count
     }
 }
 
