@@ -76,6 +76,14 @@ struct AlterConfigsTests {
         #expect(request(30).excess == nil && request(40).excess?.code == .policyViolation)
     }
 
+    @Test func `one request configures fewer groups if their ids are not ASCII`() {
+        func excess(_ letter: String) -> ErrorCode? {
+            let names = (0..<200).map { "\($0)" + String(repeating: letter, count: 20) }
+            return IncrementalAlterConfigsRequest(resources: names.map { resource(.group, $0) }).excess?.code
+        }
+        #expect(excess("g") == nil && excess("\u{1F82}") == .policyViolation)
+    }
+
     @Test func `only what differs is written`() throws {
         var cluster = try cluster()
         let request = IncrementalAlterConfigsRequest(resources: [

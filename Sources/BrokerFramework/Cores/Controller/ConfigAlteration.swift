@@ -19,8 +19,8 @@ extension ConfigAlteration {
 
     package var excess: KafkaError? {
         let most = Controller.maximumPartitionsPerRequest
-        guard alterations.count <= most else {
-            return KafkaError(.policyViolation, "The configs of at most \(most) resources can be changed at once.")
+        guard alterations.map(\.resource.name).reduce(0, { $0 + ($1.isASCII ? 1 : $1.utf8.count) }) <= most else {
+            return KafkaError(.policyViolation, "Configure at most \(most) resources at once; fewer if not in ASCII.")
         }
         let changes = alterations.filter { $0.resource.kind == .topic }.flatMap(\.changes)
         let delete = ResourceAlteration.Operation.delete.rawValue

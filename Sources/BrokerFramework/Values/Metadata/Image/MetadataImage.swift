@@ -136,7 +136,7 @@ public struct MetadataImage: Sendable {
     private mutating func apply(_ record: ConfigRecord, to delta: inout MetadataDelta) {
         let resource = ConfigResource(wire: record.resourceType, record.resourceName)
         func size(of value: String?) -> Int {
-            value.map { resource.name.utf8.count + record.name.utf8.count + Self.byteCount(ofConfig: $0) } ?? 0
+            value.map { [resource.name, $0].map(Self.byteCount).reduce(record.name.utf8.count, +) } ?? 0
         }
         var values = config(of: resource)
         let growth = size(of: record.value) - size(of: exchange(&values[record.name], with: record.value))
