@@ -333,20 +333,21 @@ def test_a_request_does_not_wait_for_each_connection_of_one_who_asks_for_costly_
     victim.kill()
 
 
-def test_a_router_does_not_wait_for_those_of_a_topic_with_costly_records(start_broker):
+def test_a_router_does_not_wait_for_those_of_topics_with_costly_records(start_broker):
     def routed_count():
-        return sum(end_offset(wire, mined, index) for index in range(100))
+        return sum(end_offset(wire, name, index) for name in mined for index in range(8))
 
     victim = start_broker()
-    mined, plain = (create_topic(victim, partitions=count, partitioner_mode="route") for count in (100, 1))
+    # Of one topic a user may have eight such batches waiting.
+    *mined, plain = (create_topic(victim, partitions=count, partitioner_mode="route") for count in [8] * 13 + [1])
     record = b"\0\0\0\2a\2v" + varint(500_000) + b"\0\1" * 500_000  # empty headers
     costly = batch([Record()] * 2, codec=ZSTD,
                    payload=compress(ZSTD, varint(len(record)) + record + Record(key=b"b").encode(1, 0, 0)))
     with victim.connect(timeout=120) as miner, victim.connect(timeout=120) as wire:
         # Its answer may come only when all is routed.
-        miner.send(PRODUCE, 9, acks=1, topics=[{"name": mined, "partitions": [
-            {"index": index, "records": costly} for index in range(100)]}])
-        until(lambda: len(list(victim.data.glob("__intake*/partition.metadata"))) >= 100, 120, 0.01, "all taken in")
+        miner.send(PRODUCE, 9, acks=1, topics=[{"name": name, "partitions": [
+            {"index": index, "records": costly} for index in range(8)]} for name in mined])
+        until(lambda: len(list(victim.data.glob("__intake*/partition.metadata"))) >= 104, 120, 0.01, "all taken in")
         assert produce(wire, plain, batch()).error == 0
         until(lambda: end_offset(wire, plain), 120, 0.01, "the record")
         assert routed_count() < 160
