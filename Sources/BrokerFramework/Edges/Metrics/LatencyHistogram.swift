@@ -27,8 +27,30 @@ package struct LatencyHistogram: Sendable {
     package init() { self.init(cells: AtomicCells(count: Self.cellCount)) }
 
     package func record(nanoseconds: UInt64) {
-        cells.add(1, at: start + (Self.bounds.firstIndex { nanoseconds <= $0 } ?? Self.bounds.count))
+        cells.add(1, at: start + Self.bucket(of: nanoseconds))
         cells.add(nanoseconds, at: start + Self.cellCount - 1)
+    }
+
+    /// The first bucket whose bound is not below `nanoseconds`.
+    @inline(__always)
+    private static func bucket(of nanoseconds: UInt64) -> Int {
+        switch nanoseconds {
+        case ...1_000_000:
+            nanoseconds <= 100_000
+                ? (nanoseconds <= 50_000 ? 0 : 1)
+                : nanoseconds <= 250_000 ? 2 : nanoseconds <= 500_000 ? 3 : 4
+        case ...25_000_000:
+            nanoseconds <= 5_000_000
+                ? (nanoseconds <= 2_500_000 ? 5 : 6)
+                : nanoseconds <= 10_000_000 ? 7 : 8
+        case ...500_000_000:
+            nanoseconds <= 100_000_000
+                ? (nanoseconds <= 50_000_000 ? 9 : 10)
+                : nanoseconds <= 250_000_000 ? 11 : 12
+        case ...2_500_000_000: nanoseconds <= 1_000_000_000 ? 13 : 14
+        case ...10_000_000_000: nanoseconds <= 5_000_000_000 ? 15 : 16
+        default: 17
+        }
     }
 
     package var snapshot: Snapshot {

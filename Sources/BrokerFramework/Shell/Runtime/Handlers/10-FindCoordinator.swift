@@ -54,7 +54,7 @@ struct FindCoordinatorHandler: APIHandler {
             Found(key: key, nodeID: -1, host: "", port: -1, errorCode: code, errorMessage: message)
         }
         guard let kind = kind(request.keyType) else {
-            let name = request.keyType == 2 ? "Share groups" : "Coordinators of this type"
+            let name = request.keyType == Self.share ? "Share groups" : "Coordinators of this type"
             return refuse(.invalidRequest, "\(name) are not served by this broker yet.")
         }
         let action = kind.action(key)
@@ -77,4 +77,6 @@ struct FindCoordinatorHandler: APIHandler {
                 errorCode: only.errorCode, errorMessage: only.errorMessage, nodeID: only.nodeID, host: only.host,
                 port: only.port))
     }
+
+    private static let share: Int8 = 2
 }

@@ -8,6 +8,16 @@ import BrokerWire
 struct DescribeAclsHandler: GuardedHandler {
     private typealias Resource = DescribeAclsResponse.DescribeAclsResource
 
+    private struct Pattern: Hashable, Comparable {
+        var type: Int8
+        var name: String
+        var pattern: Int8
+
+        static func < (left: Pattern, right: Pattern) -> Bool {
+            (left.type, left.name, left.pattern) < (right.type, right.name, right.pattern)
+        }
+    }
+
     let metadata: MetadataCache
     /// Whether the authorizer goes by the cluster's ACLs.
     let keepsAcls: Bool
@@ -26,22 +36,21 @@ struct DescribeAclsHandler: GuardedHandler {
 
     /// What applies to the same names stands together.
     private static func resources(_ entries: [AccessControlEntry]) -> [Resource] {
-        Dictionary(grouping: entries) { ["\($0.resource.rawValue)", $0.name, "\($0.pattern.rawValue)"] }.values.map {
-            entries in
+        let groups = Dictionary(grouping: entries) {
+            Pattern(type: $0.resource.rawValue, name: $0.name, pattern: $0.pattern.rawValue)
+        }
+        return groups.sorted { $0.key < $1.key }.map { pattern, entries in
             let sorted = entries.sorted {
                 ($0.principal, $0.host, $0.operation.code, $0.permission.rawValue)
                     < ($1.principal, $1.host, $1.operation.code, $1.permission.rawValue)
             }
             return Resource(
-                resourceType: sorted[0].resource.rawValue, resourceName: sorted[0].name,
-                patternType: sorted[0].pattern.rawValue,
+                resourceType: pattern.type, resourceName: pattern.name, patternType: pattern.pattern,
                 acls: sorted.map {
                     .init(
                         principal: $0.principal, host: $0.host, operation: $0.operation.code,
                         permissionType: $0.permission.rawValue)
                 })
-        }.sorted {
-            ($0.resourceType, $0.resourceName, $0.patternType) < ($1.resourceType, $1.resourceName, $1.patternType)
         }
     }
 }

@@ -60,7 +60,7 @@ extension PluginContainment {
 }
 
 extension TopicCodecs {
-    /// Compresses what the broker has put together itself: much of it only quickly. Nil if there is no codec, or it fails.
+    /// Not at the topic's own level, which can take minutes while other topics wait for their turn. Nil if there is no codec, or it fails.
     func compressed(_ payload: ByteBuffer, as type: CompressionType) -> ByteBuffer? {
         var output = ByteBuffer()
         let level = type == .gzip && payload.readableBytes > 16 << 20 ? 1 : nil
