@@ -321,6 +321,17 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
+    @Test func `the id of a member is ASCII, whatever its client is called`() async throws {
+        let (broker, client) = try await start(["group.initial.rebalance.delay.ms": "0"])
+        let join = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "東京", subscribedTopicNames: ["t"])
+        #expect(try await client.call(join, version: 1).errorCode == .invalidRequest)
+        let classic = JoinGroupRequest(
+            groupID: "g", sessionTimeoutMs: 10_000, groupInstanceID: "東京", protocolType: "consumer",
+            protocols: [.init(name: "range")])
+        #expect(try await client.call(classic, version: 5).memberID.hasPrefix("member-"))
+        await broker.stop()
+    }
+
     @Test(arguments: [("e\u{301}", "\u{E9}"), ("\u{212A}", "K")])
     func `ids that are one text in two spellings share nothing`(first: String, second: String) async throws {
         let (broker, client) = try await start(["offsets.topic.num.partitions": "1"])

@@ -26,16 +26,13 @@ struct JoinGroupHandler: APIHandler {
             return refuse(.inconsistentGroupProtocol)
         }
         let names = [request.groupID, request.groupInstanceID ?? client.id] + request.protocols.map(\.name)
-        // An id that was given out here is one of those names, a hyphen and a UUID.
-        let stem = String(request.memberID.unicodeScalars.dropLast(37))
-        // Members are sorted by their ids, which takes a thousand times as long where marks have to be put in order.
-        guard !names.areSlowToHash, !stem.isSlowToHash, request.groupInstanceID?.isComposed ?? true else {
-            return refuse(.invalidRequest)
-        }
-        guard request.memberID.isComposed else { return refuse(.unknownMemberId) }
+        // Members are sorted by their instances, which takes a thousand times as long where marks have to be put in order.
+        guard !names.areSlowToHash, request.groupInstanceID?.isComposed ?? true else { return refuse(.invalidRequest) }
+        // A member's id is hashed for each of its partitions, so only ASCII is given out.
+        guard request.memberID.isASCII else { return refuse(.unknownMemberId) }
         // It has to fit into a string of the protocol.
         let prefix = String((request.groupInstanceID ?? client.id).unicodeScalars.prefix(1024))
-        let newMemberID = "\(prefix.isComposed ? prefix : "member")-\(world.randomID().hyphenated)"
+        let newMemberID = "\(prefix.isASCII ? prefix : "member")-\(world.randomID().hyphenated)"
         groups.pace(call, at: request.groupID)
         groups.submit(request.groupID, for: call) { shard, token, now in
             shard.join(

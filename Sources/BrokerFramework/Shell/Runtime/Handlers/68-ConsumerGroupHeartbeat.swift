@@ -203,11 +203,10 @@ extension ConsumerGroupHeartbeatRequest {
         if memberEpoch == -2, instanceID == nil { return "InstanceId can't be null." }
         if subscribedTopicRegex?.isSlowToHash == true { return "A pattern that is not ASCII must be shorter." }
         guard memberEpoch == 0 else { return nil }
-        if [groupID, memberID, instanceID ?? ""].areSlowToHash { return "Names that are not ASCII must be shorter." }
+        if [groupID, instanceID ?? ""].areSlowToHash { return "Names that are not ASCII must be shorter." }
         // As for JoinGroup.
-        guard memberID.isComposed, instanceID?.isComposed ?? true else {
-            return "Ids must be in composed letters (NFC)."
-        }
+        if !memberID.isASCII { return "MemberId must be ASCII, as a UUID is." }
+        if instanceID?.isComposed == false { return "InstanceId must be in composed letters (NFC)." }
         if topicPartitions?.isEmpty == false { return "TopicPartitions must be empty when (re-)joining." }
         return subscribedTopicNames == nil && subscribedTopicRegex == nil
             ? "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining." : nil
