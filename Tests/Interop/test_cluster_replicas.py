@@ -135,6 +135,20 @@ def test_what_waits_for_a_partition_that_is_away_does_not_count_against_its_send
             until(lambda: produce(wire, topic, records).error == 0, 20, 0.2, "20 MiB more to be taken")
 
 
+def test_small_routed_batches_count_for_each_partition_that_they_may_go_to(cluster):
+    topic = fresh()
+    with cluster[1].connect(60) as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": topic, "configs": [{"name": "partitioner.mode", "value": "route"}],
+            "assignments": [{"index": index, "brokers": [1 + index // 200]} for index in range(400)]}])
+        until_known(cluster.values(), topic)
+        records = batch([Record(bytes(20), b"%d" % key) for key in range(400)])
+        assert produce(wire, topic, records).error == 0
+        answer = wire.call(PRODUCE, 9, acks=1, timeout=30_000, topics=[
+            {"name": topic, "partitions": [{"index": index, "records": records} for index in range(200)]}])
+    assert {row.error for row in answer.topics[0].partitions} == {0, 19}
+
+
 def test_replicas_are_moved_off_a_dead_broker_at_a_rate(cluster, tmp_path):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 1})
     cluster[2].stop()

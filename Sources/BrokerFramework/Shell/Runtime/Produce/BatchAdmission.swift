@@ -17,8 +17,8 @@ package struct BatchAdmission: Sendable {
         package var header: RecordBatchHeader
         /// How many more bytes than were sent count against a quota: its topic may have decompressed it ten thousandfold.
         var surcharge = 0
-        /// What it takes to route, counted in decompressed bytes; 0 unless its topic routes.
-        var effort = 0
+        /// About how many bytes its records take when they are taken apart; 0 unless its topic routes.
+        var expandedByteCount = 0
     }
 
     /// The most that one batch may decompress to. Kafka has no such limit, and so no defence.
@@ -89,9 +89,7 @@ package struct BatchAdmission: Sendable {
         try checkSize(admitted.header, config, isIntercepted: intercept != nil)
         if config.partitionerMode == .route {
             try checkRoutable(admitted.header, payload, config)
-            // Each 16 KiB of small batches are a decision, which waits for other brokers twice; and gzip is slow to make.
-            let bytes = payload.readableBytes * (target == .gzip ? 8 : 1) + 2 * min(payload.readableBytes, 16 << 10)
-            admitted.effort = 1024 + bytes + 128 * Int(admitted.header.recordCount) + 32 * summary.headerCount
+            admitted.expandedByteCount = payload.readableBytes + 32 * summary.headerCount
         }
         return admitted
     }

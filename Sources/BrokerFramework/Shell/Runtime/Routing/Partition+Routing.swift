@@ -32,9 +32,7 @@ extension Partition {
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.
         let newest = try? RecordBatch(batch)
-        let codec = Int(admitted.header.attributes.compression.rawValue)
-        let effort = admitted.effort + (router.lastCodec.exchange(codec, ordering: .relaxed) == codec ? 0 : 32 << 10)
-        let credit = unrouted.map { InFlightBudget.Credit(effort, of: share, in: $0) }
+        let credit = unrouted.map { InFlightBudget.Credit(router.effort(for: admitted), of: share, in: $0) }
         router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil, of: owner, (taken.end, credit))
         return AppendedBatch(
             partition: self, baseOffset: -1, end: taken.end, logAppendTime: -1, logStartOffset: log.logStartOffset,
