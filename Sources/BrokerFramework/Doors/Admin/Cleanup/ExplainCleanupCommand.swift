@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `cleanup explain`.
-struct ExplainCleanupCommand: ClientCommand {
+struct ExplainCleanupCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Show which policy keeps or removes a record, when, and why.",
         discussion: """
@@ -24,21 +24,21 @@ struct ExplainCleanupCommand: ClientCommand {
     @OptionGroup var tried: TriedConfigs
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: [topic]) { admin in
-            let place = try await admin.partitions([partition], of: topic)[0]
-            let (verdicts, isInActiveSegment) = try await admin.explainCleanup(
-                of: offset, in: place, configs: tried.values)
-            let json = place.json.merged([
-                "offset": offset, "inActiveSegment": isInActiveSegment, "policies": verdicts.map(Self.json),
-            ])
-            output.write(json: [json]) { out in
-                for verdict in verdicts { out.line(Self.sentence(verdict)) }
-                if isInActiveSegment {
-                    out.line(
-                        "Its segment is written to, and cleaned once it is sealed: by segment.ms, segment.bytes, or as soon as a policy's promise wants it."
-                    )
-                }
+    var topics: [String] { [topic] }
+
+    func run(with admin: AdminClient) async throws {
+        let place = try await admin.partitions([partition], of: topic)[0]
+        let (verdicts, isInActiveSegment) = try await admin.explainCleanup(
+            of: offset, in: place, configs: tried.values)
+        let json = place.json.merged([
+            "offset": offset, "inActiveSegment": isInActiveSegment, "policies": verdicts.map(Self.json),
+        ])
+        output.write(json: [json]) { out in
+            for verdict in verdicts { out.line(Self.sentence(verdict)) }
+            if isInActiveSegment {
+                out.line(
+                    "Its segment is written to, and cleaned once it is sealed: by segment.ms, segment.bytes, or as soon as a policy's promise wants it."
+                )
             }
         }
     }

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `cleanup plan`.
-struct PlanCleanupCommand: ClientCommand {
+struct PlanCleanupCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Show what the next cleaning would remove, and touch nothing.",
         discussion: """
@@ -22,16 +22,16 @@ struct PlanCleanupCommand: ClientCommand {
     @OptionGroup var tried: TriedConfigs
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: [partitions.topic]) { admin in
-            var plans: [(partition: PartitionIndex, forecast: CleanupForecast)] = []
-            for partition in try await admin.partitions(partitions.partition, of: partitions.topic) {
-                for forecast in try await admin.planCleanup(of: partition, configs: tried.values) {
-                    plans.append((partition.partition, forecast))
-                }
+    var topics: [String] { [partitions.topic] }
+
+    func run(with admin: AdminClient) async throws {
+        var plans: [(partition: PartitionIndex, forecast: CleanupForecast)] = []
+        for partition in try await admin.partitions(partitions.partition, of: partitions.topic) {
+            for forecast in try await admin.planCleanup(of: partition, configs: tried.values) {
+                plans.append((partition.partition, forecast))
             }
-            output.write(json: plans.map(json)) { write(plans, to: &$0) }
         }
+        output.write(json: plans.map(json)) { write(plans, to: &$0) }
     }
 
     private func write(_ plans: [(partition: PartitionIndex, forecast: CleanupForecast)], to out: inout Output) {

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// `cluster describe`.
-struct DescribeClusterCommand: ClientCommand {
+struct DescribeClusterCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe",
         abstract: "Show the cluster's id, brokers, quorum and features, and what lacks replicas.",
@@ -29,12 +29,10 @@ struct DescribeClusterCommand: ClientCommand {
     var untilInSync = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            if untilInSync { try await waitUntilInSync(admin) }
-            let report = try await ClusterReport(admin, isVerbose: verbose, needsQuorum: untilInSync)
-            output.write(json: [report.json], text: report.write)
-        }
+    func run(with admin: AdminClient) async throws {
+        if untilInSync { try await waitUntilInSync(admin) }
+        let report = try await ClusterReport(admin, isVerbose: verbose, needsQuorum: untilInSync)
+        output.write(json: [report.json], text: report.write)
     }
 
     /// A cluster that will not tell is not waited for; one without a leader is.

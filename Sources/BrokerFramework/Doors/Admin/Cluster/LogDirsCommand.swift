@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `log-dirs`: what partitions take on the brokers' disks.
-struct LogDirsCommand: ClientCommand {
+struct LogDirsCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "log-dirs", abstract: "Show how much room topics take in the brokers' log directories.",
         discussion: """
@@ -29,14 +29,12 @@ struct LogDirsCommand: ClientCommand {
     var all = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: topics) { admin in
-            let brokers = broker.isEmpty ? nil : Set(broker).sorted()
-            if let brokers { try await admin.cluster.check(brokers) }
-            let directories = try await admin.describeLogDirectories(of: brokers, topics: topics.isEmpty ? nil : topics)
-            output.write(json: directories.map(json)) { out in
-                for directory in directories { write(directory, to: &out) }
-            }
+    func run(with admin: AdminClient) async throws {
+        let brokers = broker.isEmpty ? nil : Set(broker).sorted()
+        if let brokers { try await admin.cluster.check(brokers) }
+        let directories = try await admin.describeLogDirectories(of: brokers, topics: topics.isEmpty ? nil : topics)
+        output.write(json: directories.map(json)) { out in
+            for directory in directories { write(directory, to: &out) }
         }
     }
 

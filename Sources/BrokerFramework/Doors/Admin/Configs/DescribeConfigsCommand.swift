@@ -4,7 +4,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 
 /// `configs describe`.
-struct DescribeConfigsCommand: ClientCommand {
+struct DescribeConfigsCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Show configuration values, where they come from, and what they mean.",
         discussion: """
@@ -28,20 +28,20 @@ struct DescribeConfigsCommand: ClientCommand {
     var verbose = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: target.topics) { admin in
-            if let broker = target.broker { try await admin.cluster.check([broker]) }
-            let schema = target.schema
-            let keys = keys.map { schema?.currentName(of: $0) ?? $0 }
-            let known = try await admin.describeConfigs(target.resource, isDetailed: true)
-            try check(keys, known, schema)
-            let entries = known.filter {
-                (keys.isEmpty || keys.contains($0.name)) && (!overrides || $0.isOverridden)
-            }
-            output.write(json: entries.map(json)) { out in
-                guard !entries.isEmpty else { return Output.note("Nothing is set on \(target.resource).") }
-                if verbose { writeLong(entries, to: &out) } else { writeTable(entries, to: &out) }
-            }
+    var topics: [String] { target.topics }
+
+    func run(with admin: AdminClient) async throws {
+        if let broker = target.broker { try await admin.cluster.check([broker]) }
+        let schema = target.schema
+        let keys = keys.map { schema?.currentName(of: $0) ?? $0 }
+        let known = try await admin.describeConfigs(target.resource, isDetailed: true)
+        try check(keys, known, schema)
+        let entries = known.filter {
+            (keys.isEmpty || keys.contains($0.name)) && (!overrides || $0.isOverridden)
+        }
+        output.write(json: entries.map(json)) { out in
+            guard !entries.isEmpty else { return Output.note("Nothing is set on \(target.resource).") }
+            if verbose { writeLong(entries, to: &out) } else { writeTable(entries, to: &out) }
         }
     }
 

@@ -6,7 +6,7 @@ import BrokerPrimitives
 import NIOCore
 
 /// `explain route`.
-struct ExplainRouteCommand: ClientCommand {
+struct ExplainRouteCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "route", abstract: "Show the partition of a key, and the reason.",
         discussion: """
@@ -54,26 +54,26 @@ struct ExplainRouteCommand: ClientCommand {
         }
     }
 
-    func run() async throws {
-        try await connection.withAdmin(topics: [topic]) { admin in
-            let metadata = try await admin.describeTopic(topic)
-            let configs = try await ConfiguredPartitioner(of: topic, admin.cluster)
-            let tried = config.byName
-            let other = partitioner ?? tried[PluginKind.partitioner.prefix]
-            let name = other ?? configs.name ?? AdminPlugins.standardPartitioner
-            try Self.judge(config, for: name)
-            let chosen = try configs.instance(from: AdminPlugins.current, named: other, options: tried)
-            guard let explaining = chosen as? any ExplainablePartitioner else {
-                throw CommandFailure(
-                    "The partitioner '\(name)' does not say where a record belongs.",
-                    advice: "Its type must conform to ExplainablePartitioner for that.")
-            }
-            let count = partitions ?? Int32(clamping: metadata.partitions.count)
-            if let fromFile {
-                try spread(of: fromFile, over: count, explaining, name)
-            } else {
-                explain(explaining, name, over: count, mode: configs.values["partitioner.mode"])
-            }
+    var topics: [String] { [topic] }
+
+    func run(with admin: AdminClient) async throws {
+        let metadata = try await admin.describeTopic(topic)
+        let configs = try await ConfiguredPartitioner(of: topic, admin.cluster)
+        let tried = config.byName
+        let other = partitioner ?? tried[PluginKind.partitioner.prefix]
+        let name = other ?? configs.name ?? AdminPlugins.standardPartitioner
+        try Self.judge(config, for: name)
+        let chosen = try configs.instance(from: AdminPlugins.current, named: other, options: tried)
+        guard let explaining = chosen as? any ExplainablePartitioner else {
+            throw CommandFailure(
+                "The partitioner '\(name)' does not say where a record belongs.",
+                advice: "Its type must conform to ExplainablePartitioner for that.")
+        }
+        let count = partitions ?? Int32(clamping: metadata.partitions.count)
+        if let fromFile {
+            try spread(of: fromFile, over: count, explaining, name)
+        } else {
+            explain(explaining, name, over: count, mode: configs.values["partitioner.mode"])
         }
     }
 

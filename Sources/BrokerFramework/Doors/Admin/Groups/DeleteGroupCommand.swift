@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `groups delete`.
-struct DeleteGroupCommand: ClientCommand {
+struct DeleteGroupCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete groups and what they have committed.",
         discussion: """
@@ -20,20 +20,18 @@ struct DeleteGroupCommand: ClientCommand {
     var ifExists = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let results = await admin.deleteGroups(names)
-            var report = ChangeReport("deleted", connection)
-            for (name, result) in zip(names, results) {
-                switch result {
-                case .success: report.add(["group": name], isDone: true, "Deleted group '\(name)'.")
-                case .failure(let error) where ifExists && error.server == .groupIdNotFound:
-                    report.add(["group": name], isDone: false, "Group '\(name)' is not there.")
-                case .failure(let error):
-                    report.add(["group": name], failed: await admin.failure(error, ofGroup: name, connection))
-                }
+    func run(with admin: AdminClient) async throws {
+        let results = await admin.deleteGroups(names)
+        var report = ChangeReport("deleted", connection)
+        for (name, result) in zip(names, results) {
+            switch result {
+            case .success: report.add(["group": name], isDone: true, "Deleted group '\(name)'.")
+            case .failure(let error) where ifExists && error.server == .groupIdNotFound:
+                report.add(["group": name], isDone: false, "Group '\(name)' is not there.")
+            case .failure(let error):
+                report.add(["group": name], failed: await admin.failure(error, ofGroup: name, connection))
             }
-            try report.finish()
         }
+        try report.finish()
     }
 }

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `groups describe`.
-struct DescribeGroupCommand: ClientCommand {
+struct DescribeGroupCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Describe a group: state, lag of each partition, members.",
         discussion: """
@@ -29,23 +29,21 @@ struct DescribeGroupCommand: ClientCommand {
         if names.isEmpty != all { throw ValidationError("Name the groups to describe, or use --all.") }
     }
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let groups = all ? try await admin.listGroups().map(\.id) : names
-            var out = Output()
-            for id in groups {
-                let group: GroupDescription
-                do { group = try await admin.describeGroup(id, connection) } catch let failure as CommandFailure
-                    where all && failure.kind == .notFound
-                { continue }
-                let held = group.members.flatMap { $0.assignment ?? [] }
-                let progress = try await admin.groupLag(group.id, others: held)
-                switch output {
-                case .text:
-                    out.beginParagraph()
-                    write(group, progress, to: &out)
-                case .json: out.line(json(group, progress))
-                }
+    func run(with admin: AdminClient) async throws {
+        let groups = all ? try await admin.listGroups().map(\.id) : names
+        var out = Output()
+        for id in groups {
+            let group: GroupDescription
+            do { group = try await admin.describeGroup(id, connection) } catch let failure as CommandFailure
+                where all && failure.kind == .notFound
+            { continue }
+            let held = group.members.flatMap { $0.assignment ?? [] }
+            let progress = try await admin.groupLag(group.id, others: held)
+            switch output {
+            case .text:
+                out.beginParagraph()
+                write(group, progress, to: &out)
+            case .json: out.line(json(group, progress))
             }
         }
     }

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWorld
 
 /// `groups lag`.
-struct GroupLagCommand: ClientCommand {
+struct GroupLagCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "lag", abstract: "Tell how far groups are behind, and whether they catch up.",
         discussion: """
@@ -37,23 +37,21 @@ struct GroupLagCommand: ClientCommand {
         var verdict: LagWatch.Verdict?
     }
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let ids = names.isEmpty ? try await admin.listGroups().map(\.id) : names
-            guard !ids.isEmpty else { return Output.note("There are no groups.") }
-            var groups = ids.map { WatchedGroup(id: $0) }
-            for round in 0... {
-                for index in groups.indices.reversed() where groups[index].verdict == nil {
-                    do { try await look(at: &groups[index], admin) } catch let failure as CommandFailure
-                        where names.isEmpty && failure.kind == .notFound
-                    { groups.remove(at: index) }
-                }
-                if groups.allSatisfy({ $0.verdict != nil }) { break }
-                if round == 0 { Output.note("Watching the groups' commits for a few seconds…") }
-                try await Task.sleep(for: .milliseconds(250))
+    func run(with admin: AdminClient) async throws {
+        let ids = names.isEmpty ? try await admin.listGroups().map(\.id) : names
+        guard !ids.isEmpty else { return Output.note("There are no groups.") }
+        var groups = ids.map { WatchedGroup(id: $0) }
+        for round in 0... {
+            for index in groups.indices.reversed() where groups[index].verdict == nil {
+                do { try await look(at: &groups[index], admin) } catch let failure as CommandFailure
+                    where names.isEmpty && failure.kind == .notFound
+                { groups.remove(at: index) }
             }
-            write(groups)
+            if groups.allSatisfy({ $0.verdict != nil }) { break }
+            if round == 0 { Output.note("Watching the groups' commits for a few seconds…") }
+            try await Task.sleep(for: .milliseconds(250))
         }
+        write(groups)
     }
 
     private func look(at group: inout WatchedGroup, _ admin: AdminClient) async throws {

@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `groups list`.
-struct ListGroupsCommand: ClientCommand {
+struct ListGroupsCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List groups.",
         discussion: """
@@ -20,17 +20,15 @@ struct ListGroupsCommand: ClientCommand {
     var type: [String] = []
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let groups = try await admin.listGroups(states: Set(state), types: Set(type))
-            output.list(
-                groups, ["GROUP", "TYPE", "STATE", "PROTOCOL"],
-                none: "There are no such groups. A group begins with its first member or commit."
-            ) {
-                [$0.id, $0.type, $0.state, $0.protocolType.isEmpty ? nil : $0.protocolType]
-            } json: {
-                ["group": $0.id, "type": $0.type, "state": $0.state, "protocol": $0.protocolType]
-            }
+    func run(with admin: AdminClient) async throws {
+        let groups = try await admin.listGroups(states: Set(state), types: Set(type))
+        output.list(
+            groups, ["GROUP", "TYPE", "STATE", "PROTOCOL"],
+            none: "There are no such groups. A group begins with its first member or commit."
+        ) {
+            [$0.id, $0.type, $0.state, $0.protocolType.isEmpty ? nil : $0.protocolType]
+        } json: {
+            ["group": $0.id, "type": $0.type, "state": $0.state, "protocol": $0.protocolType]
         }
     }
 }

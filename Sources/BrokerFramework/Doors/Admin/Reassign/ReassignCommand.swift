@@ -24,7 +24,7 @@ struct ReassignCommand: AsyncParsableCommand {
 }
 
 /// `reassign plan`.
-struct PlanReassignmentCommand: ClientCommand {
+struct PlanReassignmentCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Show where partitions should be, and what it costs to bring them there.")
 
@@ -46,17 +46,15 @@ struct PlanReassignmentCommand: ClientCommand {
         }
     }
 
-    func run() async throws {
-        try await connection.withAdmin(topics: topics) { admin in
-            let desk = ReassignmentDesk(admin: admin)
-            let plan = try await desk.plan(
-                topics: Set(topics).sorted(), brokers: broker.isEmpty ? nil : broker,
-                replicationFactor: replicationFactor)
-            if let out { try TextFile.write(ReassignmentFile.text(plan.changes), to: out) }
-            ReassignmentDesk.show(plan, output)
-            if output == .text, let out, !plan.changes.isEmpty {
-                Output.note("Written to \(out). Carry it out with: broker reassign apply \(out)")
-            }
+    func run(with admin: AdminClient) async throws {
+        let desk = ReassignmentDesk(admin: admin)
+        let plan = try await desk.plan(
+            topics: Set(topics).sorted(), brokers: broker.isEmpty ? nil : broker,
+            replicationFactor: replicationFactor)
+        if let out { try TextFile.write(ReassignmentFile.text(plan.changes), to: out) }
+        ReassignmentDesk.show(plan, output)
+        if output == .text, let out, !plan.changes.isEmpty {
+            Output.note("Written to \(out). Carry it out with: broker reassign apply \(out)")
         }
     }
 }
@@ -110,17 +108,15 @@ struct ApplyReassignmentCommand: ClientCommand {
 }
 
 /// `reassign unthrottle`.
-struct UnthrottleCommand: ClientCommand {
+struct UnthrottleCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "unthrottle", abstract: "Let replicas be copied as fast as they can be.")
 
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            try await ReassignmentThrottle(admin: admin).end()
-            Output.note("No replica is held to a rate.")
-        }
+    func run(with admin: AdminClient) async throws {
+        try await ReassignmentThrottle(admin: admin).end()
+        Output.note("No replica is held to a rate.")
     }
 }
 
@@ -147,7 +143,7 @@ struct ReassignmentStatusCommand: ClientCommand {
 }
 
 /// `reassign cancel`.
-struct CancelReassignmentCommand: ClientCommand {
+struct CancelReassignmentCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "cancel", abstract: "Leave partitions that are on their way where they were.")
 
@@ -155,14 +151,12 @@ struct CancelReassignmentCommand: ClientCommand {
     var topics: [String] = []
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: topics) { admin in
-            for topic in topics { _ = try await admin.describeTopic(topic) }
-            let moves = try await admin.listReassignments().map(\.partition)
-                .filter { topics.isEmpty || topics.contains($0.topic) }
-            try await ReassignmentDesk(admin: admin).apply(moves.map { ($0, nil) })
-            Output.note("\(HumanUnits.count(moves.count, "partition")) left where they were.")
-            Output.note("If they were throttled, take the limit away: broker reassign unthrottle")
-        }
+    func run(with admin: AdminClient) async throws {
+        for topic in topics { _ = try await admin.describeTopic(topic) }
+        let moves = try await admin.listReassignments().map(\.partition)
+            .filter { topics.isEmpty || topics.contains($0.topic) }
+        try await ReassignmentDesk(admin: admin).apply(moves.map { ($0, nil) })
+        Output.note("\(HumanUnits.count(moves.count, "partition")) left where they were.")
+        Output.note("If they were throttled, take the limit away: broker reassign unthrottle")
     }
 }

@@ -23,19 +23,17 @@ struct AclsCommand: AsyncParsableCommand {
 }
 
 /// `acls list`.
-struct ListAclsCommand: ClientCommand {
+struct ListAclsCommand: AdminCommand {
     static let configuration = CommandConfiguration(commandName: "list", abstract: "List the ACLs.", aliases: ["ls"])
 
     @Option(help: "Only those of a user.")
     var user: String?
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            if let user { AclOptions.noteMeaning(of: user) }
-            let entries = try await admin.acls(of: user.map(AclOptions.principal))
-            AclReport.write(entries, output)
-        }
+    func run(with admin: AdminClient) async throws {
+        if let user { AclOptions.noteMeaning(of: user) }
+        let entries = try await admin.acls(of: user.map(AclOptions.principal))
+        AclReport.write(entries, output)
     }
 }
 

@@ -22,7 +22,7 @@ struct TokensCommand: AsyncParsableCommand {
 }
 
 /// `tokens create`.
-struct CreateTokenCommand: ClientCommand {
+struct CreateTokenCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Make a token, and print the settings that clients log in with.")
 
@@ -42,49 +42,45 @@ struct CreateTokenCommand: ClientCommand {
         }
     }
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let token = try await admin.createToken(
-                owner: owner.map(Self.user), renewers: renewer.map(Self.user), lifetime: lifetime?.milliseconds)
-            let bits = admin.cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512
-            output.write(json: [token.json]) { out in
-                out.line("# Logs in as \(token.owner) until \(Timestamps.format(token.expiry)).")
-                out.line("sasl.mechanism=SCRAM-SHA-\(bits)")
-                out.line(
-                    "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
-                        + #"username="\#(token.id)" password="\#(Base64.encode(token.secret))" tokenauth="true";"#)
-            }
+    func run(with admin: AdminClient) async throws {
+        let token = try await admin.createToken(
+            owner: owner.map(Self.user), renewers: renewer.map(Self.user), lifetime: lifetime?.milliseconds)
+        let bits = admin.cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512
+        output.write(json: [token.json]) { out in
+            out.line("# Logs in as \(token.owner) until \(Timestamps.format(token.expiry)).")
+            out.line("sasl.mechanism=SCRAM-SHA-\(bits)")
+            out.line(
+                "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
+                    + #"username="\#(token.id)" password="\#(Base64.encode(token.secret))" tokenauth="true";"#)
         }
     }
 }
 
 /// `tokens list`.
-struct ListTokensCommand: ClientCommand {
+struct ListTokensCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the tokens that you may see; in JSON with their secrets.", aliases: ["ls"])
 
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let tokens = try await admin.tokens()
-            output.list(
-                tokens, ["TOKEN", "OWNER", "RENEWERS", "ENDS", "CAN BE RENEWED UNTIL"],
-                none: "There are no tokens that you may see."
-            ) {
-                [
-                    $0.id, $0.owner, $0.renewers.joined(separator: ", "), Timestamps.format($0.expiry),
-                    Timestamps.format($0.end),
-                ]
-            } json: {
-                $0.json
-            }
+    func run(with admin: AdminClient) async throws {
+        let tokens = try await admin.tokens()
+        output.list(
+            tokens, ["TOKEN", "OWNER", "RENEWERS", "ENDS", "CAN BE RENEWED UNTIL"],
+            none: "There are no tokens that you may see."
+        ) {
+            [
+                $0.id, $0.owner, $0.renewers.joined(separator: ", "), Timestamps.format($0.expiry),
+                Timestamps.format($0.end),
+            ]
+        } json: {
+            $0.json
         }
     }
 }
 
 /// `tokens renew`.
-struct RenewTokenCommand: ClientCommand {
+struct RenewTokenCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "renew", abstract: "Let a token be good for another while.")
 
@@ -96,17 +92,15 @@ struct RenewTokenCommand: ClientCommand {
     var period: TimeSpan?
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let secret = try await admin.secret(of: token)
-            let end = try await admin.renewToken(secret: secret, for: period?.milliseconds)
-            Output.note("The token ends \(Timestamps.format(end)).")
-        }
+    func run(with admin: AdminClient) async throws {
+        let secret = try await admin.secret(of: token)
+        let end = try await admin.renewToken(secret: secret, for: period?.milliseconds)
+        Output.note("The token ends \(Timestamps.format(end)).")
     }
 }
 
 /// `tokens revoke`.
-struct RevokeTokenCommand: ClientCommand {
+struct RevokeTokenCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke", abstract: "End a token, so that nobody can log in with it any more.",
         discussion: "Connections that are open stay until the token would have ended.", aliases: ["remove", "rm"])
@@ -115,11 +109,9 @@ struct RevokeTokenCommand: ClientCommand {
     var token: String
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            try await admin.revokeToken(secret: try await admin.secret(of: token))
-            Output.note("The token is revoked.")
-        }
+    func run(with admin: AdminClient) async throws {
+        try await admin.revokeToken(secret: try await admin.secret(of: token))
+        Output.note("The token is revoked.")
     }
 }
 

@@ -21,25 +21,23 @@ struct UsersCommand: AsyncParsableCommand {
 }
 
 /// `users list`.
-struct ListUsersCommand: ClientCommand {
+struct ListUsersCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the users who can log in by SCRAM.", aliases: ["ls"])
 
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let users = try await admin.scramUsers()
-            output.list(
-                users, ["USER", "LOGS IN BY"], none: "There are no users. Make one with 'broker users set NAME'."
-            ) {
-                [$0.name, $0.iterations.keys.sorted().joined(separator: ", ")]
-            } json: { user in
-                let mechanisms = user.iterations.sorted { $0.key < $1.key }.objects {
-                    ["mechanism": $0, "iterations": $1]
-                }
-                return ["user": user.name, "mechanisms": mechanisms]
+    func run(with admin: AdminClient) async throws {
+        let users = try await admin.scramUsers()
+        output.list(
+            users, ["USER", "LOGS IN BY"], none: "There are no users. Make one with 'broker users set NAME'."
+        ) {
+            [$0.name, $0.iterations.keys.sorted().joined(separator: ", ")]
+        } json: { user in
+            let mechanisms = user.iterations.sorted { $0.key < $1.key }.objects {
+                ["mechanism": $0, "iterations": $1]
             }
+            return ["user": user.name, "mechanisms": mechanisms]
         }
     }
 }
@@ -99,7 +97,7 @@ struct SetUserCommand: ClientCommand {
 }
 
 /// `users remove`.
-struct RemoveUserCommand: ClientCommand {
+struct RemoveUserCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Remove a user, whose password counts no more.",
         discussion: "Connections that are open stay until they end, or until connections.max.reauth.ms.",
@@ -109,15 +107,13 @@ struct RemoveUserCommand: ClientCommand {
     var name: String
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            guard let user = try await admin.scramUsers().first(where: { $0.name == name }) else {
-                throw CommandFailure(
-                    "There is no user '\(name)'.", kind: .notFound, advice: "See all with 'broker users list'.")
-            }
-            try await admin.removeUser(name, from: user.iterations.keys)
-            Output.note("\(name) is removed. What ACLs say of the name still holds: 'broker acls list --user \(name)'.")
-            Output.note("Open connections and delegation tokens stay good; 'broker acls deny' shuts those out.")
+    func run(with admin: AdminClient) async throws {
+        guard let user = try await admin.scramUsers().first(where: { $0.name == name }) else {
+            throw CommandFailure(
+                "There is no user '\(name)'.", kind: .notFound, advice: "See all with 'broker users list'.")
         }
+        try await admin.removeUser(name, from: user.iterations.keys)
+        Output.note("\(name) is removed. What ACLs say of the name still holds: 'broker acls list --user \(name)'.")
+        Output.note("Open connections and delegation tokens stay good; 'broker acls deny' shuts those out.")
     }
 }

@@ -12,7 +12,23 @@ extension ClientCommand {
     var output: OutputFormat { connection.output }
 }
 
-/// What every such command takes.
+/// One that does all of its work with an admin client, and does not go on for long. Others call `withAdmin` themselves.
+protocol AdminCommand: ClientCommand {
+    /// The topics the command is about; for one that does not exist, those with like names are told.
+    var topics: [String] { get }
+
+    func run(with admin: AdminClient) async throws
+}
+
+extension AdminCommand {
+    var topics: [String] { [] }
+
+    func run() async throws {
+        try await connection.withAdmin(topics: topics) { admin in try await run(with: admin) }
+    }
+}
+
+/// What every command takes that talks to a cluster.
 struct ConnectionOptions: ParsableArguments {
     @Option var output: OutputFormat = .text
 

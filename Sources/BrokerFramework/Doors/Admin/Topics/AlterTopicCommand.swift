@@ -4,7 +4,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 
 /// `topics alter`.
-struct AlterTopicCommand: ClientCommand {
+struct AlterTopicCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "alter", abstract: "Change a topic's configuration, or give it more partitions.",
         discussion: """
@@ -41,26 +41,26 @@ struct AlterTopicCommand: ClientCommand {
         }
     }
 
-    func run() async throws {
-        try await connection.withAdmin(topics: [name]) { admin in
-            var changes: [String: ConfigChange] = [:]
-            for setting in config { changes[setting.key] = .set(setting.value) }
-            for key in reset { changes[key] = .delete }
-            try await admin.checkSpelling(of: reset, .topic(name))
-            // Or a count that is refused would leave the configs changed, and be tried on a thousand keys.
-            if let partitions {
-                try await admin.createPartitions(topic: name, total: partitions, validateOnly: true)
-            }
-            if !changes.isEmpty { try await admin.alterConfigs(.topic(name), changes, validateOnly: dryRun) }
-            if let partitions {
-                // Who may alter a topic need not be allowed to see its configs.
-                try? await tell(of: partitions, admin)
-                try await admin.createPartitions(topic: name, total: partitions, validateOnly: dryRun)
-            }
-            output.line(
-                dryRun ? "'\(name)' could be altered like this." : "Altered '\(name)'.",
-                json: ["name": name, "altered": !dryRun])
+    var topics: [String] { [name] }
+
+    func run(with admin: AdminClient) async throws {
+        var changes: [String: ConfigChange] = [:]
+        for setting in config { changes[setting.key] = .set(setting.value) }
+        for key in reset { changes[key] = .delete }
+        try await admin.checkSpelling(of: reset, .topic(name))
+        // Or a count that is refused would leave the configs changed, and be tried on a thousand keys.
+        if let partitions {
+            try await admin.createPartitions(topic: name, total: partitions, validateOnly: true)
         }
+        if !changes.isEmpty { try await admin.alterConfigs(.topic(name), changes, validateOnly: dryRun) }
+        if let partitions {
+            // Who may alter a topic need not be allowed to see its configs.
+            try? await tell(of: partitions, admin)
+            try await admin.createPartitions(topic: name, total: partitions, validateOnly: dryRun)
+        }
+        output.line(
+            dryRun ? "'\(name)' could be altered like this." : "Altered '\(name)'.",
+            json: ["name": name, "altered": !dryRun])
     }
 
     /// Says what more partitions will do to the order of records with the same key, before it is done.

@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `topics delete`.
-struct DeleteTopicCommand: ClientCommand {
+struct DeleteTopicCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete topics and all their records.",
         discussion: """
@@ -20,19 +20,19 @@ struct DeleteTopicCommand: ClientCommand {
     var ifExists = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: names) { admin in
-            let results = try await admin.deleteTopics(names)
-            var report = ChangeReport("deleted", connection)
-            for (name, result) in zip(names, results) {
-                switch result {
-                case .success: report.add(["name": name], isDone: true, "Deleted '\(name)'.")
-                case .failure(let error) where ifExists && error.server == .unknownTopicOrPartition:
-                    report.add(["name": name], isDone: false, "'\(name)' is not there.")
-                case .failure(let error): report.add(["name": name], failed: error)
-                }
+    var topics: [String] { names }
+
+    func run(with admin: AdminClient) async throws {
+        let results = try await admin.deleteTopics(names)
+        var report = ChangeReport("deleted", connection)
+        for (name, result) in zip(names, results) {
+            switch result {
+            case .success: report.add(["name": name], isDone: true, "Deleted '\(name)'.")
+            case .failure(let error) where ifExists && error.server == .unknownTopicOrPartition:
+                report.add(["name": name], isDone: false, "'\(name)' is not there.")
+            case .failure(let error): report.add(["name": name], failed: error)
             }
-            try report.finish()
         }
+        try report.finish()
     }
 }

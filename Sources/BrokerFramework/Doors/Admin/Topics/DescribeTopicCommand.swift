@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `topics describe`.
-struct DescribeTopicCommand: ClientCommand {
+struct DescribeTopicCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Describe a topic: partitions, replicas, offsets, configuration.",
         discussion: """
@@ -23,35 +23,35 @@ struct DescribeTopicCommand: ClientCommand {
     var configs = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin(topics: names) { admin in
-            var out = Output()
-            for name in names {
-                let topic = try await admin.describeTopic(name)
-                let reachable = topic.available.map { TopicPartition(topic: name, partition: $0) }
-                let bounds = PartitionBounds(partitions: reachable, admin: admin)
-                let starts = try await bounds.offsets(.earliest)
-                // A leader that has too few in sync may not know its end, and then the rest is wanted most.
-                var ends: [TopicPartition: Offset] = [:]
-                do { ends = try await bounds.offsets(.latest) } catch {
-                    Output.note("The ends are not known: \(error)")
+    var topics: [String] { names }
+
+    func run(with admin: AdminClient) async throws {
+        var out = Output()
+        for name in names {
+            let topic = try await admin.describeTopic(name)
+            let reachable = topic.available.map { TopicPartition(topic: name, partition: $0) }
+            let bounds = PartitionBounds(partitions: reachable, admin: admin)
+            let starts = try await bounds.offsets(.earliest)
+            // A leader that has too few in sync may not know its end, and then the rest is wanted most.
+            var ends: [TopicPartition: Offset] = [:]
+            do { ends = try await bounds.offsets(.latest) } catch {
+                Output.note("The ends are not known: \(error)")
+            }
+            var shown: [ConfigEntry]?
+            do throws(ClientError) {
+                shown = try await admin.describeConfigs(.topic(name)).filter { configs || $0.isOverridden }
+            } catch {
+                guard !configs, error.server == .topicAuthorizationFailed else { throw error }
+                Output.note("The configuration is left out: it wants the right describe-configs.")
+            }
+            switch output {
+            case .text:
+                out.beginParagraph()
+                write(topic, starts, ends, shown ?? [], to: &out)
+                if case let replicas = await ReplicaReport([topic], asking: admin), !replicas.isWhole {
+                    replicas.write(to: &out)
                 }
-                var shown: [ConfigEntry]?
-                do throws(ClientError) {
-                    shown = try await admin.describeConfigs(.topic(name)).filter { configs || $0.isOverridden }
-                } catch {
-                    guard !configs, error.server == .topicAuthorizationFailed else { throw error }
-                    Output.note("The configuration is left out: it wants the right describe-configs.")
-                }
-                switch output {
-                case .text:
-                    out.beginParagraph()
-                    write(topic, starts, ends, shown ?? [], to: &out)
-                    if case let replicas = await ReplicaReport([topic], asking: admin), !replicas.isWhole {
-                        replicas.write(to: &out)
-                    }
-                case .json: out.line(json(topic, starts, ends, shown))
-                }
+            case .json: out.line(json(topic, starts, ends, shown))
             }
         }
     }

@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `topics list`.
-struct ListTopicsCommand: ClientCommand {
+struct ListTopicsCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List topics.",
         discussion: """
@@ -19,20 +19,18 @@ struct ListTopicsCommand: ClientCommand {
     var `internal` = false
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let topics = try await admin.listTopics(includingInternal: self.internal)
-            output.list(
-                topics, ["NAME", "PARTITIONS", "REPLICAS"],
-                none: "There are no topics. Create one with 'broker topics create NAME'."
-            ) {
-                [$0.name, "\($0.partitions.count)", "\($0.partitions.first?.replicas.count ?? 0)"]
-            } json: {
-                [
-                    "name": $0.name, "id": "\($0.id)", "partitions": $0.partitions.count,
-                    "replicas": $0.partitions.first?.replicas.count ?? 0, "internal": $0.isInternal,
-                ]
-            }
+    func run(with admin: AdminClient) async throws {
+        let topics = try await admin.listTopics(includingInternal: self.internal)
+        output.list(
+            topics, ["NAME", "PARTITIONS", "REPLICAS"],
+            none: "There are no topics. Create one with 'broker topics create NAME'."
+        ) {
+            [$0.name, "\($0.partitions.count)", "\($0.partitions.first?.replicas.count ?? 0)"]
+        } json: {
+            [
+                "name": $0.name, "id": "\($0.id)", "partitions": $0.partitions.count,
+                "replicas": $0.partitions.first?.replicas.count ?? 0, "internal": $0.isInternal,
+            ]
         }
     }
 }

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWorld
 
 /// `transactions find-hanging`.
-struct FindHangingCommand: ClientCommand {
+struct FindHangingCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "find-hanging", abstract: "Find transactions that no coordinator will ever end.",
         discussion: """
@@ -26,37 +26,35 @@ struct FindHangingCommand: ClientCommand {
     var olderThan = TimeSpan(milliseconds: 15 * 60_000)
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let partitions =
-                topic.isEmpty
-                ? try await admin.findPartitions(where: { _, _ in true })
-                : try await TopicSelection.resolve(topic, admin)
-            let newest = World.system.wallTime() - olderThan.milliseconds
-            var suspects: [(partition: TopicPartition, producer: ProducerDescription)] = []
-            for partition in partitions {
-                do throws {
-                    for producer in try await admin.describeProducers(of: partition)
-                    where producer.transactionStart != nil && producer.lastTimestamp <= newest {
-                        suspects.append((partition, producer))
-                    }
-                } catch {
-                    guard (error as? ClientError)?.server == .unknownTopicOrPartition, topic.isEmpty else {
-                        throw error
-                    }
+    func run(with admin: AdminClient) async throws {
+        let partitions =
+            topic.isEmpty
+            ? try await admin.findPartitions(where: { _, _ in true })
+            : try await TopicSelection.resolve(topic, admin)
+        let newest = World.system.wallTime() - olderThan.milliseconds
+        var suspects: [(partition: TopicPartition, producer: ProducerDescription)] = []
+        for partition in partitions {
+            do throws {
+                for producer in try await admin.describeProducers(of: partition)
+                where producer.transactionStart != nil && producer.lastTimestamp <= newest {
+                    suspects.append((partition, producer))
+                }
+            } catch {
+                guard (error as? ClientError)?.server == .unknownTopicOrPartition, topic.isEmpty else {
+                    throw error
                 }
             }
-            // Those that a coordinator knows it will end itself.
-            var known: Set<String> = []
-            if !suspects.isEmpty {
-                let producers = Set(suspects.map(\.producer.producerID))
-                for listing in try await admin.listTransactions(producers: producers) {
-                    let transaction = try await admin.describeTransaction(listing.id)
-                    for partition in transaction.partitions { known.insert("\(transaction.producerID) \(partition)") }
-                }
-            }
-            write(suspects.filter { !known.contains("\($0.producer.producerID) \($0.partition)") })
         }
+        // Those that a coordinator knows it will end itself.
+        var known: Set<String> = []
+        if !suspects.isEmpty {
+            let producers = Set(suspects.map(\.producer.producerID))
+            for listing in try await admin.listTransactions(producers: producers) {
+                let transaction = try await admin.describeTransaction(listing.id)
+                for partition in transaction.partitions { known.insert("\(transaction.producerID) \(partition)") }
+            }
+        }
+        write(suspects.filter { !known.contains("\($0.producer.producerID) \($0.partition)") })
     }
 
     private func write(_ hanging: [(partition: TopicPartition, producer: ProducerDescription)]) {

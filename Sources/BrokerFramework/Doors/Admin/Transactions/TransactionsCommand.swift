@@ -24,7 +24,7 @@ struct TransactionsCommand: AsyncParsableCommand {
 }
 
 /// `transactions list`.
-struct ListTransactionsCommand: ClientCommand {
+struct ListTransactionsCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List transactional ids.",
         discussion: """
@@ -38,20 +38,18 @@ struct ListTransactionsCommand: ClientCommand {
     var state: [String] = []
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let all = try await admin.listTransactions(states: Set(state))
-            output.list(all, ["ID", "STATE", "PRODUCER"], none: "There are no such transactions.") {
-                [$0.id, $0.state, "\($0.producerID)"]
-            } json: {
-                ["transactionalId": $0.id, "state": $0.state, "producerId": $0.producerID]
-            }
+    func run(with admin: AdminClient) async throws {
+        let all = try await admin.listTransactions(states: Set(state))
+        output.list(all, ["ID", "STATE", "PRODUCER"], none: "There are no such transactions.") {
+            [$0.id, $0.state, "\($0.producerID)"]
+        } json: {
+            ["transactionalId": $0.id, "state": $0.state, "producerId": $0.producerID]
         }
     }
 }
 
 /// `transactions describe`.
-struct DescribeTransactionCommand: ClientCommand {
+struct DescribeTransactionCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Describe a transactional id: state, age, partitions.")
 
@@ -59,32 +57,30 @@ struct DescribeTransactionCommand: ClientCommand {
     var id: String
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            let found = try await admin.describeTransaction(id)
-            let json: JSONValue = [
-                "transactionalId": found.id, "state": found.state, "producerId": found.producerID,
-                "producerEpoch": found.producerEpoch, "timeoutMs": found.timeoutMilliseconds,
-                "startTimeMs": found.started, "coordinator": found.coordinator.id, "partitions": found.partitions,
-            ]
-            output.write(json: [json]) { out in
-                out.line(
-                    "Transactional id '\(TextTable.escaped(found.id))': \(found.state); coordinator \(found.coordinator.id) at "
-                        + "\(found.coordinator.address)")
-                out.line("  Producer \(found.producerID), epoch \(found.producerEpoch)")
-                out.line(
-                    "  A transaction may be open for \(HumanUnits.duration(Int64(found.timeoutMilliseconds)))"
-                        + (found.started.map { "; the last one began at \(Timestamps.format($0))" } ?? ""))
-                if !found.partitions.isEmpty {
-                    out.line("  It has written to \(found.partitions.map(\.description).joined(separator: ", "))")
-                }
+    func run(with admin: AdminClient) async throws {
+        let found = try await admin.describeTransaction(id)
+        let json: JSONValue = [
+            "transactionalId": found.id, "state": found.state, "producerId": found.producerID,
+            "producerEpoch": found.producerEpoch, "timeoutMs": found.timeoutMilliseconds,
+            "startTimeMs": found.started, "coordinator": found.coordinator.id, "partitions": found.partitions,
+        ]
+        output.write(json: [json]) { out in
+            out.line(
+                "Transactional id '\(TextTable.escaped(found.id))': \(found.state); coordinator \(found.coordinator.id) at "
+                    + "\(found.coordinator.address)")
+            out.line("  Producer \(found.producerID), epoch \(found.producerEpoch)")
+            out.line(
+                "  A transaction may be open for \(HumanUnits.duration(Int64(found.timeoutMilliseconds)))"
+                    + (found.started.map { "; the last one began at \(Timestamps.format($0))" } ?? ""))
+            if !found.partitions.isEmpty {
+                out.line("  It has written to \(found.partitions.map(\.description).joined(separator: ", "))")
             }
         }
     }
 }
 
 /// `transactions abort`.
-struct AbortTransactionCommand: ClientCommand {
+struct AbortTransactionCommand: AdminCommand {
     static let configuration = CommandConfiguration(
         commandName: "abort", abstract: "Abort an open transaction.",
         discussion: """
@@ -112,25 +108,23 @@ struct AbortTransactionCommand: ClientCommand {
         }
     }
 
-    func run() async throws {
-        try await connection.withAdmin { admin in
-            if let id {
-                // Known first: to begin with an id makes it.
-                _ = try await admin.describeTransaction(id)
-                try await admin.abortTransaction(id)
-                return Output.note("What was open of '\(id)' is aborted, and its producer is shut out.")
-            }
-            guard let chosen = self.partition, let producer else { return }
-            let partition = try await admin.partitions(chosen.partitions, of: chosen.topic)[0]
-            let producers = try await admin.describeProducers(of: partition)
-            guard let hanging = producers.first(where: { $0.producerID == producer && $0.transactionStart != nil })
-            else {
-                throw CommandFailure(
-                    "Producer \(producer) has no open transaction in \(partition).", kind: .notFound,
-                    advice: "See what hangs with 'broker transactions find-hanging'.")
-            }
-            try await admin.abortHangingTransaction(of: hanging, in: partition)
-            Output.note("The transaction of producer \(hanging.producerID) in \(partition) is aborted.")
+    func run(with admin: AdminClient) async throws {
+        if let id {
+            // Known first: to begin with an id makes it.
+            _ = try await admin.describeTransaction(id)
+            try await admin.abortTransaction(id)
+            return Output.note("What was open of '\(id)' is aborted, and its producer is shut out.")
         }
+        guard let chosen = self.partition, let producer else { return }
+        let partition = try await admin.partitions(chosen.partitions, of: chosen.topic)[0]
+        let producers = try await admin.describeProducers(of: partition)
+        guard let hanging = producers.first(where: { $0.producerID == producer && $0.transactionStart != nil })
+        else {
+            throw CommandFailure(
+                "Producer \(producer) has no open transaction in \(partition).", kind: .notFound,
+                advice: "See what hangs with 'broker transactions find-hanging'.")
+        }
+        try await admin.abortHangingTransaction(of: hanging, in: partition)
+        Output.note("The transaction of producer \(hanging.producerID) in \(partition) is aborted.")
     }
 }
