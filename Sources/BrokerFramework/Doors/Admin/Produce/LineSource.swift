@@ -68,8 +68,6 @@ struct LineSplitter {
     let limit: Int
     /// What came behind the last delimiter.
     private var pending = ByteBuffer()
-    /// Whether the next line is longer than allowed; nothing comes after it.
-    private(set) var isBlocked = false
 
     /// - Parameters:
     ///   - delimiter: at least one byte.
@@ -92,12 +90,13 @@ struct LineSplitter {
             lines.append(line)
             start = 0
         }
-        // A part of a delimiter may stand at its end.
-        isBlocked = pending.readableBytes - (delimiter.count - 1) > limit
         // The lines share the bytes, so what comes next needs room of its own; without any it goes on where it is.
         if !lines.isEmpty { pending = ByteBuffer(bytes: pending.readableBytesView) }
         return lines
     }
+
+    /// Whether the next line is longer than allowed; nothing comes after it. A part of a delimiter may stand at its end.
+    var isBlocked: Bool { pending.readableBytes - (delimiter.count - 1) > limit }
 
     /// What is left behind the last delimiter.
     var rest: ByteBuffer? { pending.readableBytes > 0 ? pending : nil }
