@@ -17,7 +17,7 @@ package final class ClientQuotas: Sendable {
     private let published = UnfairMutex(PublishedQuotas(ClientQuotasImage()))
     private let window: QuotaWindow
     private let mutationWindow: QuotaWindow
-    private let shards: [Shard]
+    private let shards: [UnfairMutex<Sensors>]
     /// A bit for each kind of quota that may limit anyone.
     private let inUse = Atomic<UInt8>(0)
     /// The bits of what the policy may limit with no quota set.
@@ -28,22 +28,14 @@ package final class ClientQuotas: Sendable {
     private static let shardCount = 16
     private static let capacityOfShard = 1024
 
-    private final class Shard: Sendable {
-        struct Sensors {
-            /// By kind, as kinds are numbered: where clients share a meter, what it measures must be of one unit.
-            var rates: [SensorTable<Int, RateMeter>]
-            var buckets: SensorTable<Int, TokenBucket>
-        }
-
-        let sensors: UnfairMutex<Sensors>
+    private struct Sensors {
+        /// By kind, as kinds are numbered: where clients share a meter, what it measures must be of one unit.
+        var rates: [SensorTable<Int, RateMeter>]
+        var buckets: SensorTable<Int, TokenBucket>
 
         init(_ window: QuotaWindow, _ mutationWindow: QuotaWindow) {
-            sensors = UnfairMutex(
-                Sensors(
-                    rates: ClientQuotaKind.allCases.map { _ in
-                        SensorTable(capacity: capacityOfShard, window: window)
-                    },
-                    buckets: SensorTable(capacity: capacityOfShard, window: mutationWindow)))
+            rates = ClientQuotaKind.allCases.map { _ in SensorTable(capacity: capacityOfShard, window: window) }
+            buckets = SensorTable(capacity: capacityOfShard, window: mutationWindow)
         }
     }
 
@@ -65,7 +57,9 @@ package final class ClientQuotas: Sendable {
         mutationWindow = QuotaWindow(
             sampleCount: config.int("controller.quota.window.num"),
             sampleMilliseconds: config.long("controller.quota.window.size.seconds").multipliedCapped(by: 1000))
-        shards = (0..<Self.shardCount).map { [window, mutationWindow] _ in Shard(window, mutationWindow) }
+        shards = (0..<Self.shardCount).map { [window, mutationWindow] _ in
+            UnfairMutex(Sensors(window, mutationWindow))
+        }
     }
 
     /// Must hear of every change of the quotas, after `metadata` shows it.
@@ -150,7 +144,7 @@ package final class ClientQuotas: Sendable {
         _ kind: ClientQuotaKind, _ limit: ClientQuota, of user: String, _ body: (inout RateMeter, Int64) -> Result
     ) -> Result {
         let (key, now) = (limit.sharers.hashValue, world.monotonicMilliseconds)
-        return shard(key).sensors.withLock { sensors in
+        return shard(key).withLock { sensors in
             sensors.rates[Int(kind.rawValue)].with(key, of: user.hashValue, isNamed: limit.isNamed, at: now) {
                 body(&$0, now)
             }
@@ -171,7 +165,7 @@ package final class ClientQuotas: Sendable {
 
     private func take(_ count: Int, _ limit: ClientQuota, of user: String, isStrict: Bool) -> Int64 {
         let (key, now) = (limit.sharers.hashValue, world.monotonicMilliseconds)
-        return shard(key).sensors.withLock { [mutationWindow] sensors in
+        return shard(key).withLock { [mutationWindow] sensors in
             sensors.buckets.with(key, of: user.hashValue, isNamed: limit.isNamed, at: now) { bucket in
                 let debt = bucket.debtMilliseconds(rate: limit.value, at: now, in: mutationWindow)
                 if isStrict, debt > 0 { return debt }
@@ -192,7 +186,7 @@ package final class ClientQuotas: Sendable {
     }
 
     /// By a hash of the names, which may be long: clients whose hashes are the same share a quota, and nothing worse.
-    private func shard(_ key: Int) -> Shard { shards[Int(UInt(bitPattern: key) % UInt(shards.count))] }
+    private func shard(_ key: Int) -> UnfairMutex<Sensors> { shards[Int(UInt(bitPattern: key) % UInt(shards.count))] }
 }
 
 extension ClientQuotaKind {
