@@ -6,8 +6,8 @@ internal import Synchronization
 /// Gives out producer ids, from blocks that the controller reserves for this broker.
 package final class ProducerIDs: Sendable {
     private struct State {
-        var next: ProducerID = 0
-        var end: ProducerID = 0
+        /// What is left of the last block.
+        var free: Range<ProducerID> = 0..<0
         /// By owner. The first of them has asked for a block.
         var waiting: [String: [@Sendable (ProducerID?) -> Void]] = [:]
         var waitingCount = 0
@@ -30,10 +30,7 @@ package final class ProducerIDs: Sendable {
     /// Calls `then` with an id that nobody else ever gets, or nil if there is none now; perhaps later, on any thread.
     package func next(for owner: String, then: @escaping @Sendable (ProducerID?) -> Void) {
         let (id, place) = state.withLock { state -> (ProducerID?, Int?) in
-            if state.next < state.end {
-                defer { state.next += 1 }
-                return (state.next, nil)
-            }
+            if let id = state.free.popFirst() { return (id, nil) }
             guard state.waitingCount < Self.mostWaiting || state.waiting[owner, default: []].count < 64 else {
                 return (nil, nil)
             }
@@ -52,8 +49,7 @@ package final class ProducerIDs: Sendable {
     private func arrived(_ block: AllocateProducerIdsResponse?) {
         let waiting = state.withLock { state in
             if let block {
-                state.next = block.producerIDStart
-                state.end = block.producerIDStart + ProducerID(block.producerIDLen)
+                state.free = block.producerIDStart..<block.producerIDStart + ProducerID(max(0, block.producerIDLen))
             }
             state.waitingCount = 0
             return exchange(&state.waiting, with: [:])
