@@ -233,7 +233,7 @@ package final class DirectoryLogs: Sendable {
         let end = state.withLock { now - 50 < $0.lastDeletion.ended ? $0.lastDeletion.deadline : now + 500 }
         defer { state.withLock { $0.lastDeletion = (end, world.monotonicMilliseconds) } }
         for topic in topics {
-            for number in partitions ?? topic.partitions.indices.map({ PartitionIndex($0) }) {
+            for number in partitions ?? Array(topic.partitionNumbers) {
                 let name = TopicPartition(topic: topic.name, partition: number)
                 inTurn(name) {
                     guard let entry = state.withLock({ $0.entries[name] }), entry.topicID == topic.id else { return }
@@ -253,10 +253,10 @@ package final class DirectoryLogs: Sendable {
 
     /// Lets go of the logs of a topic's partitions that have no replica on this broker any more.
     func deleteMoved(_ topic: TopicImage, from broker: NodeID) {
-        let others = topic.partitions.indices.filter { !topic.partitions[$0].replicas.contains(broker) }
+        let others = topic.partitionNumbers.filter { !topic.partitions[Int($0)].replicas.contains(broker) }
         guard !others.isEmpty else { return }
         let moved = state.withLock { state in
-            others.map { PartitionIndex($0) }.filter { number in
+            others.filter { number in
                 let entry = state.entries[TopicPartition(topic: topic.name, partition: number)]
                 return entry?.topicID == topic.id && entry?.leaves == nil
             }
@@ -381,8 +381,8 @@ package final class DirectoryLogs: Sendable {
     /// yet: see ``checkpointIfNeeded()``.
     package func judgeAnew(_ topic: TopicImage, exceptBy unchanged: Set<String> = []) {
         state.withLock { state in
-            for index in topic.partitions.indices {
-                let partition = TopicPartition(topic: topic.name, partition: PartitionIndex(index))
+            for number in topic.partitionNumbers {
+                let partition = TopicPartition(topic: topic.name, partition: number)
                 guard let entry = state.entries[partition], entry.topicID == topic.id,
                     entry.cleaned.contains(where: { !unchanged.contains($0.key) })
                 else { continue }

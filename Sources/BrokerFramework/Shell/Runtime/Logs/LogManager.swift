@@ -189,9 +189,8 @@ package final class LogManager: Sendable {
             // What cannot be opened may have everything, or nothing.
             let isUnknown = isPersistent && logs == nil
             for topic in topics {
-                lost += topic.partitions.indices.map {
-                    RecoveredLog(
-                        topic.id, PartitionIndex($0), ends: [isUnknown ? .unknown : .none], isDamaged: isUnknown)
+                lost += topic.partitionNumbers.map {
+                    RecoveredLog(topic.id, $0, ends: [isUnknown ? .unknown : .none], isDamaged: isUnknown)
                 }
             }
         }

@@ -184,10 +184,9 @@ extension ReplicaManager {
         let partitions = state.withLock { state -> [Partition] in
             guard state.settings[topic.id] != nil else { return [] }
             state.settings[topic.id] = settings
-            return topic.partitions.indices.compactMap { number in
-                let key = Key(topic: topic.id, partition: PartitionIndex(number))
+            return zip(topic.partitionKeys, topic.partitions).compactMap { key, assignment in
                 // One that is about to hear that another leads would commit with fewer replicas what that one lacks.
-                return (topic.partitions[number].leader == nodeID ? state.partitions[key] : nil) ?? state.followed[key]
+                return (assignment.leader == nodeID ? state.partitions[key] : nil) ?? state.followed[key]
             }
         }
         let configuration = configuration(settings)

@@ -360,14 +360,10 @@ package final class ReplicaManager: Sendable {
         lanes.withLock { $0[topic.id] = nil }
         let gone = state.withLock { state -> [Partition] in
             state.settings[topic.id] = nil
-            return topic.partitions.indices.compactMap { number in
-                state.remove(Key(topic: topic.id, partition: PartitionIndex(number)))
-            }
+            return topic.partitionKeys.compactMap { state.remove($0) }
         }
         for partition in gone { partition.leave() }
-        for number in topic.partitions.indices {
-            endFollowingSoon(Key(topic: topic.id, partition: PartitionIndex(number)))
-        }
+        for key in topic.partitionKeys { endFollowingSoon(key) }
         state.withLock { state in
             if let past = state.departed.removeValue(forKey: topic.name) {
                 state.departed[nil, default: Traffic()] += past
@@ -379,9 +375,7 @@ package final class ReplicaManager: Sendable {
 
     private func topicChanged(_ topic: TopicImage) {
         let id = topic.id
-        let known = state.withLock { state in
-            topic.partitions.indices.compactMap { state.partitions[Key(topic: id, partition: PartitionIndex($0))] }
-        }
+        let known = state.withLock { state in topic.partitionKeys.compactMap { state.partitions[$0] } }
         for partition in known {
             let image = topic.partitions[Int(partition.topic.partition)]
             if image.leader == nodeID {
@@ -391,9 +385,9 @@ package final class ReplicaManager: Sendable {
             }
         }
         // The move ends when its leader says that it has recovered, which a partition that nobody has touched does not.
-        for (number, image) in topic.partitions.enumerated()
+        for (number, image) in zip(topic.partitionNumbers, topic.partitions)
         where image.leader == nodeID && image.isLeaderRecovering && image.isBeingReassigned {
-            workers.run { try? self.place(of: id, PartitionIndex(number)).run(for: .asTheyAre) { _ in } }
+            workers.run { try? self.place(of: id, number).run(for: .asTheyAre) { _ in } }
         }
         followLeaders(of: topic)
         storages.deleteMoved { [metadata] in metadata.image.topics[id] ?? topic }

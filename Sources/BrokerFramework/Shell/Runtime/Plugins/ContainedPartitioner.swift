@@ -74,8 +74,6 @@ extension MetadataImage {
     /// Those whose leader is there, in ascending order. A single replica stays the leader while it is away.
     func availablePartitions(of topic: TopicImage) -> [PartitionIndex] {
         let there = brokers.keys.filter(isThere)
-        return topic.partitions.indices.filter { there.contains(topic.partitions[$0].leader) }.map {
-            PartitionIndex($0)
-        }
+        return topic.partitionNumbers.filter { there.contains(topic.partitions[Int($0)].leader) }
     }
 }

@@ -97,8 +97,8 @@ extension ReplicaManager {
     /// Makes this broker's replicas of a topic follow those who lead now.
     func followLeaders(of topic: TopicImage) {
         guard isFollowing.load(ordering: .acquiring) else { return }
-        for (number, partition) in topic.partitions.enumerated() where !isFollowed(partition) {
-            endFollowingSoon(Key(topic: topic.id, partition: PartitionIndex(number)))
+        for (key, partition) in zip(topic.partitionKeys, topic.partitions) where !isFollowed(partition) {
+            endFollowingSoon(key)
         }
         if topic.partitions.contains(where: isFollowed) { keepCopiesSoon(of: topic.id) }
     }
@@ -119,8 +119,8 @@ extension ReplicaManager {
 
     /// Where the logs of a topic end that an election waits to hear of, as far as they can be opened. May block.
     func awaitedLogs(of topic: TopicImage) -> [RecoveredLog] {
-        topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.compactMap { number, image in
-            let key = Key(topic: topic.id, partition: PartitionIndex(number))
+        zip(topic.partitionKeys, topic.partitions).compactMap { key, image in
+            guard image.awaitsLogEnd(of: nodeID) else { return nil }
             // The next heartbeat asks again.
             if isHeldByFollower(key) { return nil }
             endFollowing(key)
@@ -136,14 +136,14 @@ extension ReplicaManager {
     }
 
     private func keepCopies(of topic: TopicImage) {
-        for (number, partition) in topic.partitions.enumerated() where isFollowed(partition) {
-            let key = Key(topic: topic.id, partition: PartitionIndex(number))
+        for (key, partition) in zip(topic.partitionKeys, topic.partitions) where isFollowed(partition) {
             do throws(PartitionError) { try follow(key, topic, partition) } catch {
                 guard isFollowing.load(ordering: .acquiring), metadata.image.topics[topic.id] != nil else { return }
                 logger.error(
                     "a replica cannot be kept",
                     metadata: [
-                        "partition": "\(topic.name)-\(number)", "error": "\(error.message ?? error.code.description)",
+                        "partition": "\(topic.name)-\(key.partition)",
+                        "error": "\(error.message ?? error.code.description)",
                     ])
             }
         }
