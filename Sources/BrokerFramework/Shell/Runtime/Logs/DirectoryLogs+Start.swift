@@ -205,9 +205,7 @@ extension DirectoryLogs {
         progress.recovering(partitions.count)
         // To look up a topic's configuration takes longer than to read a small log.
         let size = workSize(of: partitions.count)
-        let rounds = Dictionary(grouping: partitions) { $0.1.id }.values.flatMap { partitions in
-            stride(from: 0, to: partitions.count, by: size).map { partitions[$0..<min($0 + size, partitions.count)] }
-        }
+        let rounds = Dictionary(grouping: partitions) { $0.1.id }.values.flatMap { $0.chunks(ofCount: size) }
         await threads.forEach(rounds) { [self] round in
             guard let topic = round.first?.1 else { return }
             let configuration = configuration(topic)

@@ -129,9 +129,7 @@ extension ReplicaManager {
         guard concerned.count > Self.updateCount else { return }
         news.run("settings", mostWaiting: 1, on: workers.runLong) { [self] in
             let all = Array(state.withLock { $0.outdated })
-            for start in stride(from: 0, to: all.count, by: Self.updateCount) {
-                updateSettings(of: all[start...].prefix(Self.updateCount))
-            }
+            for ids in all.chunks(ofCount: Self.updateCount) { updateSettings(of: ids) }
         }
     }
 

@@ -23,9 +23,7 @@ struct ContainedAuthorizer: Authorizer {
 
     func authorize(_ actions: [AuthorizableAction], for context: RequestContext) -> [AuthorizationResult] {
         guard actions.count <= Self.actionsPerCall else {
-            return stride(from: 0, to: actions.count, by: Self.actionsPerCall).flatMap { start in
-                authorize(Array(actions[start...].prefix(Self.actionsPerCall)), for: context)
-            }
+            return actions.chunks(ofCount: Self.actionsPerCall).flatMap { authorize(Array($0), for: context) }
         }
         // What is sent to a topic must not be found in its intake by who may not read the topic.
         guard !actions.contains(where: \.isAboutIntake) else {

@@ -60,8 +60,7 @@ struct ContainedPartitioner: Sendable {
             }
         }
         // Many records at once would look like a slow partitioner.
-        return stride(from: 0, to: records.count, by: 1000).flatMap { start in
-            let records = records[start..<min(start + 1000, records.count)]
+        return records.chunks(ofCount: 1000).flatMap { records in
             let outcome = use.call(for: records.weight, flaw: { Self.flaw($0, of: count) }) { () throws(Never) in
                 choose(for: records)
             }

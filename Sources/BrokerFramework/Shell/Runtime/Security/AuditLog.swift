@@ -59,8 +59,8 @@ struct AuditLog: Sendable {
         var metadata = Self.metadata(api, client)
         if !errors.isEmpty { metadata["errors"] = "\(Set(errors.map(\.description)).sorted().joined(separator: ", "))" }
         let all = Set(subjects).sorted(byName: \.self)
-        for start in stride(from: 0, to: all.count, by: Self.longestList) {
-            metadata["what"] = "\(all[start...].prefix(Self.longestList).joined(separator: ", "))"
+        for list in all.chunks(ofCount: Self.longestList) {
+            metadata["what"] = "\(list.joined(separator: ", "))"
             // Without a limit: whoever could use it up could hide a change.
             logger.notice(errors.isEmpty ? "granted" : "decided, with errors", metadata: metadata)
         }

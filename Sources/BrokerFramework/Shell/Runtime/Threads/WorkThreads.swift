@@ -48,9 +48,8 @@ extension WorkThreads {
     package func forEach<Item: Sendable>(_ items: [Item], _ work: @escaping @Sendable (Item) -> Void) async {
         let size = workSize(of: items.count)
         await withTaskGroup(of: Void.self) { group in
-            for start in stride(from: 0, to: items.count, by: size) {
-                let some = items[start..<min(start + size, items.count)]
-                group.addTask { await perform { for item in some { work(item) } } }
+            for chunk in items.chunks(ofCount: size) {
+                group.addTask { await perform { for item in chunk { work(item) } } }
             }
         }
     }
