@@ -25,12 +25,9 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
     }
 
     func handle(_ request: Request, _ call: Call<Request>) {
-        guard !Request.needsProof || call.peer.hasProof else {
-            return call.respond(request.response(to: .noProof, version: call.version))
-        }
-        guard controller.trusts(call) else {
-            return call.respond(request.response(to: KafkaError(.notController), version: call.version))
-        }
+        func refuse(_ error: KafkaError) { call.respond(request.response(to: error, version: call.version)) }
+        guard !Request.needsProof || call.peer.hasProof else { return refuse(.noProof) }
+        guard controller.trusts(call) else { return refuse(KafkaError(.notController)) }
         // The right to look is enough neither for the controller's time nor for lines in the log.
         let looks: [AclOperation] = [.describe, .describeConfigs]
         if call.rights.denyAll(of: { actions(for: request).filter { !looks.contains($0.operation) } }),
@@ -38,14 +35,14 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         {
             return call.respond(refusal)
         }
-        if let excess = request.excess { return call.respond(request.response(to: excess, version: call.version)) }
+        if let excess = request.excess { return refuse(excess) }
         let quota = Request.strictQuotaVersion.flatMap { call.mutationQuota(strictSince: $0) }
         // Clients hear why nothing is decided before they give up.
         let wait = min(25_000, request.timeoutMs > 0 ? Int64(request.timeoutMs) : .max)
         // librdkafka gives up without leaving.
         guard standstill?.delay(ofReadAt: call.receivedAt) ?? 0 < wait else {
             let late = KafkaError(.requestTimedOut, "The broker has stood still for too long; nothing was changed.")
-            return call.respond(request.response(to: late, version: call.version))
+            return refuse(late)
         }
         // What is deleted has no name afterwards.
         let subjects = request.validateOnly ? [] : request.subjects(in: metadata.image)
