@@ -2,7 +2,7 @@ internal import Synchronization
 
 /// How a controller stands, told by its thread to all others.
 package final class ControllerStatus: Sendable {
-    package enum Standing: UInt8, Sendable {
+    package enum Standing: UInt8, AtomicRepresentable, Sendable {
         /// Another node decides, or none.
         case inactive
         case active
@@ -11,7 +11,7 @@ package final class ControllerStatus: Sendable {
         case stopped
     }
 
-    private let value = Atomic<UInt8>(Standing.inactive.rawValue)
+    private let value = Atomic<Standing>(.inactive)
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     let leader = Atomic<Int32>(-1)
     /// Whether a quorum may be at work of which this node hears nothing.
@@ -24,11 +24,11 @@ package final class ControllerStatus: Sendable {
     /// How often a leader was elected that may lack records.
     let uncleanElectionCount = Atomic<Int>(0)
 
-    package var standing: Standing { Standing(rawValue: value.load(ordering: .relaxed)) ?? .inactive }
+    package var standing: Standing { value.load(ordering: .relaxed) }
 
     /// A failure stays until the end.
     func set(_ standing: Standing) {
         if standing != .stopped, self.standing == .failed { return }
-        value.store(standing.rawValue, ordering: .relaxed)
+        value.store(standing, ordering: .relaxed)
     }
 }
