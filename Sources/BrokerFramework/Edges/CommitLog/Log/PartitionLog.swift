@@ -96,8 +96,8 @@ package final class PartitionLog: Sendable {
         var loader = LogLoader(
             directory: directory, storage: storage, configuration: configuration, facts: facts, now: now)
         try loader.load()
-        if loader.state.topicID == nil { loader.state.topicID = topicID }
-        let (recovery, hasDirectory) = (loader.report, loader.foundMetadata)
+        let (recovery, hasDirectory) = (loader.report, loader.state.topicID != nil)
+        if !hasDirectory { loader.state.topicID = topicID }
         return PartitionLog(partition: partition, state: loader.state, recovery: recovery, hasDirectory: hasDirectory)
     }
 

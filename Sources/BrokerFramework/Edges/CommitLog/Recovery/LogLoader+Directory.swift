@@ -74,15 +74,13 @@ extension LogLoader {
     }
 
     mutating func readMetadata() throws(StorageError) {
-        foundMetadata = entries.contains { $0.name == LogFileName.partitionMetadata }
-        report.lacksTopicID = !foundMetadata
+        report.lacksTopicID = !entries.contains { $0.name == LogFileName.partitionMetadata }
         report.wasOutdated = entries.contains { $0.name == LogFileName.outdated }
-        guard foundMetadata else { return }
+        guard !report.lacksTopicID else { return }
         let bytes = try files.storage.readWhole(files.metadata, limit: 1 << 16)
         state.topicID = bytes.flatMap(PartitionMetadata.decode)
         if state.topicID == nil {
             report.rows.insert(.badMetadata)
-            foundMetadata = false
         } else if !facts.wasClean {
             // The process before may have left it in the page cache alone.
             (state.metadataIsDirty, state.directoryIsDirty) = (true, true)

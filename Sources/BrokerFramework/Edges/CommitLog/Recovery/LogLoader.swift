@@ -10,7 +10,6 @@ struct LogLoader: ~Copyable {
     let facts: LogRecoveryFacts
     var state: LogState
     var report = LogRecoveryReport()
-    var foundMetadata = false
     var entries: [StorageEntry] = []
     /// The epochs of batches that were read.
     var readEpochs: [LeaderEpochs.Entry] = []
