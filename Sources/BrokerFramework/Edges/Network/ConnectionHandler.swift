@@ -192,8 +192,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if session.stage == .handshaking, !isClosing {
-            let reason = (error as? PluginError)?.message ?? "\(error)"
-            turnedAway("the TLS handshake failed: \(reason)", session.facts)
+            turnedAway("the TLS handshake failed: \(error)", session.facts)
             isClosing = true
         } else if (error as? IOError)?.errnoCode == EIO {
             turnedAway(

@@ -44,8 +44,7 @@ extension OutboundConnection {
             // A connection that is lost is no wrong password.
             throw error
         } catch {
-            let reason = (error as? PluginError)?.message ?? "\(error)"
-            throw OutboundError(.notAuthenticated, "cannot log in at \(address): \(reason)")
+            throw OutboundError(.notAuthenticated, "cannot log in at \(address): \(error)")
         }
     }
 }
