@@ -57,8 +57,13 @@ struct CertificateFields {
 }
 
 extension ASN1Node {
-    /// What an extension or an algorithm begins with.
-    fileprivate var leadingName: ASN1ObjectIdentifier? {
+    var children: [ASN1Node]? {
+        guard case .constructed(let nodes) = content else { return nil }
+        return Array(nodes)
+    }
+
+    /// What an extension, an attribute or an algorithm begins with.
+    var leadingName: ASN1ObjectIdentifier? {
         guard let first = children?.first else { return nil }
         return try? ASN1ObjectIdentifier(derEncoded: first)
     }

@@ -87,7 +87,7 @@ struct PKCS12File {
             .hmacSHA1: .insecureSHA1, .hmacSHA256: .sha256, .hmacSHA384: .sha384, .hmacSHA512: .sha512,
         ]
         // The last is left out where it is SHA-1; before it may stand the key's length.
-        let hash = try parameters.parts.last.flatMap { try? $0.child(0).identifier } ?? .hmacSHA1
+        let hash = try parameters.parts.last?.leadingName ?? .hmacSHA1
         let rounds = try Int(derEncoded: parameters.child(1))
         guard let length = keyLengths[try cipher.child(0).identifier], let function = hashes[hash],
             (1...10_000_000).contains(rounds)

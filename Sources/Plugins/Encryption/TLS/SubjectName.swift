@@ -19,8 +19,7 @@ enum SubjectName {
     }
 
     private static func text(_ attribute: ASN1Node) -> String {
-        guard let parts = attribute.children, parts.count == 2,
-            let type = try? ASN1ObjectIdentifier(derEncoded: parts[0])
+        guard let parts = attribute.children, parts.count == 2, let type = attribute.leadingName
         else { return "#" + attribute.encodedBytes.map(hex).joined() }
         // What is no text, or in an encoding of old, is written byte by byte, so that no two names look the same.
         guard let word = words[type], case .primitive(let value) = parts[1].content,
@@ -45,12 +44,5 @@ enum SubjectName {
             text.unicodeScalars.append(character)
         }
         return text
-    }
-}
-
-extension ASN1Node {
-    var children: [ASN1Node]? {
-        guard case .constructed(let nodes) = content else { return nil }
-        return Array(nodes)
     }
 }
