@@ -53,7 +53,7 @@ struct MessageCode {
         return switch (message.role, schema.kind) {
         case (.request, .api(let key, _)): "A request of API \(key), \(schema.name): \(span)."
         case (.response, .api(let key, _)): "The response of API \(key), \(schema.name): \(span)."
-        case (.metadataRecord(let type), _): "Metadata record of type \(type): \(span)."
+        case (.metadataRecord, .metadata(let type)): "Metadata record of type \(type): \(span)."
         case (.coordinatorKey, .coordinator(let family, let type)):
             "The key of a \(family) coordinator's record of type \(type)."
         case (.coordinatorValue, .coordinator(let family, let type)):
@@ -75,13 +75,12 @@ struct MessageCode {
     private func statics(to code: inout CodeWriter) {
         code.line("public static var messageName: String { \"\(message.name)\" }")
         code.line("public static var validVersions: ClosedRange<Int16> { \(versions.first)...\(versions.last) }")
-        switch (message.role, schema.kind) {
-        case (.request, .api):
-            code.line("public typealias Response = \(schema.name)Response")
+        switch schema.kind {
+        case .api:
+            if message.role == .request { code.line("public typealias Response = \(schema.name)Response") }
             code.line("public static var apiKey: APIKey { .\(Names.member(schema.name)) }")
-        case (.response, .api): code.line("public static var apiKey: APIKey { .\(Names.member(schema.name)) }")
-        case (.metadataRecord(let type), _): code.line("public static var recordType: UInt32 { \(type) }")
-        case (.coordinatorKey, .coordinator(_, let type)):
+        case .metadata(let type): code.line("public static var recordType: UInt32 { \(type) }")
+        case .coordinator(_, let type) where message.role == .coordinatorKey:
             code.line("public static var recordType: Int16 { \(type) }")
             code.line("public typealias Value = \(schema.name)Value")
         default: break

@@ -41,7 +41,7 @@ package struct Structure: Sendable {
 /// One message: a structure with the structures it is made of.
 package struct Message: Sendable {
     package enum Role: Equatable, Sendable {
-        case request, response, metadataRecord(type: Int), coordinatorKey, coordinatorValue, data
+        case request, response, metadataRecord, coordinatorKey, coordinatorValue, data
     }
 
     package var name: String

@@ -88,7 +88,7 @@ package struct SchemaParser {
             case ("response", .api): ("Response", .response)
             case ("key", .coordinator): ("Key", .coordinatorKey)
             case ("value", .coordinator): ("Value", .coordinatorValue)
-            case ("body", .metadata(let type)): ("", .metadataRecord(type: type))
+            case ("body", .metadata): ("", .metadataRecord)
             case ("body", .data): ("", .data)
             default: throw failure(line, "section '\(line.words[0])' does not fit")
             }
