@@ -38,7 +38,6 @@ struct FieldCode {
         switch field.type {
         case .primitive(.bool): return defaultValue == "true" ? "!\(name)" : name
         case .primitive(.string), .array: return isNullable ? "\(name)?.isEmpty != true" : "!\(name).isEmpty"
-        case .primitive(.bytes): return isNullable ? "\(name)?.readableBytes != 0" : "\(name).readableBytes != 0"
         case .primitive(.records): return isNullable ? "\(name)?.byteCount != 0" : "\(name).byteCount != 0"
         default: return "\(name) != \(defaultValue)"
         }
