@@ -88,9 +88,7 @@ extension Controller {
                 count - present, of: topic.name, replicationFactor: factor,
                 existing: topic.partitions.map(\.replicas), generator: &generator)
         }
-        return replicas.enumerated().map { number, replicas in
-            .partition(newPartition(replicas).record(topicID: topic.id, partition: PartitionIndex(present + number)))
-        }
+        return topic.partitionRecords(replicas.map(newPartition), from: present)
     }
 }
 

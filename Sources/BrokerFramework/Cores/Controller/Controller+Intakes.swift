@@ -56,9 +56,7 @@ extension Controller {
                 }
                 continue
             }
-            records += zip(had..., partitions).map { number, partition in
-                .partition(partition.record(topicID: intake.id, partition: PartitionIndex(number)))
-            }
+            records += intake.partitionRecords(partitions, from: had)
         }
         return records
     }

@@ -186,11 +186,12 @@ public struct MetadataImage: Sendable {
 extension TopicImage {
     /// The records that make the topic and its partitions.
     package var records: [MetadataRecord] {
-        var all: [MetadataRecord] = [.topic(TopicRecord(name: name, topicID: id))]
-        for (number, partition) in partitions.enumerated() {
-            all.append(.partition(partition.record(topicID: id, partition: PartitionIndex(number))))
-        }
-        return all
+        [.topic(TopicRecord(name: name, topicID: id))] + partitionRecords(partitions, from: 0)
+    }
+
+    /// The records that give the topic these partitions, numbered from `first` on.
+    package func partitionRecords(_ new: [PartitionImage], from first: Int) -> [MetadataRecord] {
+        zip(first..., new).map { .partition($1.record(topicID: id, partition: PartitionIndex($0))) }
     }
 }
 
