@@ -37,21 +37,17 @@ extension MetadataRecord {
         do {
             return try WireReader.read(buffer) { reader throws(WireError) in
                 let frame = try reader.unsignedVarint("frame version")
-                guard frame == frameVersion else {
-                    throw WireError(.unknownType(Int(frame)), field: "frame version", position: reader.position)
-                }
+                guard frame == frameVersion else { throw reader.failure(.unknownType(Int(frame)), "frame version") }
                 let number = try reader.unsignedVarint("record type")
-                guard let type = type(number) else {
-                    throw WireError(.unknownType(Int(number)), field: "record type", position: reader.position)
-                }
+                guard let type = type(number) else { throw reader.failure(.unknownType(Int(number)), "record type") }
                 name = type.messageName
                 let written = try reader.unsignedVarint("record version")
                 guard let exact = Int16(exactly: written), type.validVersions.contains(exact) else {
-                    throw WireError(.unsupportedVersion, field: "record version", position: reader.position)
+                    throw reader.failure(.unsupportedVersion, "record version")
                 }
                 version = exact
                 guard let record = try MetadataRecord(type: number, version: exact, from: &reader) else {
-                    throw WireError(.unknownType(Int(number)), field: "record type", position: reader.position)
+                    throw reader.failure(.unknownType(Int(number)), "record type")
                 }
                 try reader.expectEnd()
                 return (record, exact)
