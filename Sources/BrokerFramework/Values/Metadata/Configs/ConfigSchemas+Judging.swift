@@ -114,7 +114,7 @@ extension ConfigSchemas {
     /// The plug-in that has an option of that name.
     private func owner(of name: String) -> PluginRegistration? {
         plugins.registrations.first { registration in
-            [.partitioner, .cleanupPolicy, .recordInterceptor, .codec].contains(registration.kind)
+            registration.kind.isPerTopic
                 && registration.definitions.contains { $0.name == name || $0.formerNames.contains(name) }
         }
     }
