@@ -52,7 +52,7 @@ package enum Properties {
         var rest = scalars
         while let scalar = rest.popFirst() {
             guard scalar == "\\", let escaped = rest.popFirst() else {
-                result += Array(String(scalar).utf16)
+                result += scalar.utf16
                 continue
             }
             switch escaped {
@@ -66,7 +66,7 @@ package enum Properties {
                 guard digits.count == 4 else { continue }
                 result.append(digits.reduce(0) { $0 << 4 | $1 })
                 rest = rest.dropFirst(4)
-            default: result += Array(String(escaped).utf16)
+            default: result += escaped.utf16
             }
         }
         return String(decoding: result, as: UTF16.self)
