@@ -89,7 +89,7 @@ import Testing
     }
 
     @Test func `escapes are understood`() {
-        #expect(Escapes.bytes(#"a\n\t\x41\\n\0\q\x4"#) == Array("a\n\tA\\n\0\\q\\x4".utf8))
+        #expect(Escapes.bytes(#"a\n\t\x41\\n\0\q\x+f\x4"#) == Array("a\n\tA\\n\0\\q\\x+f\\x4".utf8))
     }
 }
 

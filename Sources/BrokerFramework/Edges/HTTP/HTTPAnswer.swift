@@ -33,7 +33,7 @@ package struct HTTPAnswer: Hashable, Sendable {
             }
         }
         // SwiftNIO's resolver would try ::1 first, where anybody on the machine may wait; and knows no IPv6 that only the loopback has.
-        let address = try? SocketAddress(ipAddress: host == "localhost" ? "127.0.0.1" : host, port: port)
+        let address = try? SocketAddress(ipAddress: host.lowercased() == "localhost" ? "127.0.0.1" : host, port: port)
         let opened = address.map { bootstrap.connect(to: $0) } ?? bootstrap.connect(host: host, port: port)
         opened.flatMap { [head] channel -> EventLoopFuture<Void> in
             done.futureResult.whenComplete { _ in channel.close(promise: nil) }

@@ -12,7 +12,7 @@ enum Escapes {
             if let letter, let value = letters[letter] {
                 bytes.append(value)
                 rest = rest.dropFirst()
-            } else if letter == "x", digits.count == 2,
+            } else if letter == "x", digits.count == 2, digits.allSatisfy({ $0 >= UInt8(ascii: "0") }),
                 let value = UInt8(String(decoding: digits, as: UTF8.self), radix: 16)
             {
                 bytes.append(value)

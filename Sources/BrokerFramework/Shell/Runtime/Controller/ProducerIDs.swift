@@ -1,5 +1,6 @@
 import BrokerMetadata
 package import BrokerModel
+internal import BrokerPrimitives
 internal import BrokerWire
 internal import Synchronization
 
@@ -49,7 +50,7 @@ package final class ProducerIDs: Sendable {
     private func arrived(_ block: AllocateProducerIdsResponse?) {
         let waiting = state.withLock { state in
             if let block {
-                state.free = block.producerIDStart..<block.producerIDStart + ProducerID(max(0, block.producerIDLen))
+                state.free = block.producerIDStart..<block.producerIDStart.later(by: Int64(max(0, block.producerIDLen)))
             }
             state.waitingCount = 0
             return exchange(&state.waiting, with: [:])

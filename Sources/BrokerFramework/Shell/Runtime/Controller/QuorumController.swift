@@ -466,8 +466,10 @@ final class QuorumController {
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         var generator = world.generator
         let intakes = try next.controller.intakes(after: records, using: &generator)
-        if !intakes.isEmpty { try next.decided(intakes) }
-        try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
+        if !intakes.isEmpty {
+            try next.decided(intakes)
+            try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
+        }
         let (image, before) = (next.controller.image, quorum.byteCount)
         let count = image.topics.partitionCount
         let isGrown = context.client != nil && count > active?.controller.image.topics.partitionCount ?? 0
