@@ -35,8 +35,8 @@ package protocol CoordinatorShard: Sendable {
     /// Topics were deleted. The names in `renewed` are those of others by now.
     mutating func removed(topics: [String], renewed: Set<String>, at now: CoordinatorTime)
 
-    /// Throws if it keeps something under other bytes that are the same text to Swift, as `é` is in two spellings. To clients they
-    /// are two keys, and must not share anything.
+    /// Throws if it keeps or writes something under other bytes that are the same text to Swift, as `é` is in two spellings.
+    /// To clients they are two keys, and must not share anything.
     func checkSpelling(of key: String) throws(KafkaError)
 
     /// What it keeps in memory. The driver tells it whose request comes.
@@ -62,9 +62,9 @@ extension CoordinatorShard {
     package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {}
 }
 
-extension Dictionary where Key == String {
+extension Collection<String> {
     func hasOtherSpelling(of key: String) -> Bool {
-        index(forKey: key).map { !keys[$0].utf8.elementsEqual(key.utf8) } ?? false
+        firstIndex(of: key).map { !self[$0].utf8.elementsEqual(key.utf8) } ?? false
     }
 }
 

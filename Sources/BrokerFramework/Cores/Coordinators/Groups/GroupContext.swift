@@ -203,6 +203,11 @@ struct GroupContext: Sendable {
         }
     }
 
+    func writesOtherSpelling(of group: String) -> Bool {
+        commitCounts.keys.hasOtherSpelling(of: group) || transactionalCommitCounts.keys.hasOtherSpelling(of: group)
+            || changing.keys.hasOtherSpelling(of: group)
+    }
+
     func hasCommitUnderWay(of group: String) -> Bool { commitCounts[group] != nil }
 
     /// The groups that have offsets on their way to the log in transactions.

@@ -44,8 +44,9 @@ package struct GroupShard: CoordinatorShard {
     package var nextDeadline: Int64? { context.timers.nextDeadline }
 
     package func checkSpelling(of key: String) throws(KafkaError) {
-        if offsets.hasOtherSpelling(of: key) || groups.hasOtherSpelling(of: key)
-            || consumerGroups.hasOtherSpelling(of: key)
+        if offsets.keys.hasOtherSpelling(of: key) || writers.keys.hasOtherSpelling(of: key)
+            || groups.keys.hasOtherSpelling(of: key) || consumerGroups.keys.hasOtherSpelling(of: key)
+            || context.writesOtherSpelling(of: key)
         {
             throw KafkaError(.invalidGroupId, "Another group's id differs only in how Unicode spells it.")
         }

@@ -74,7 +74,9 @@ package struct TransactionShard: CoordinatorShard {
     package var nextDeadline: Int64? { timers.nextDeadline }
 
     package func checkSpelling(of key: String) throws(KafkaError) {
-        if transactions.hasOtherSpelling(of: key) { throw KafkaError(.invalidRequest) }
+        if transactions.keys.hasOtherSpelling(of: key) || changing.hasOtherSpelling(of: key) {
+            throw KafkaError(.invalidRequest)
+        }
     }
 
     package mutating func takeEffects() -> [CoordinatorEffect<Self>] { exchange(&effects, with: []) }
