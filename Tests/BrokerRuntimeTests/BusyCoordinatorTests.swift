@@ -8,6 +8,7 @@ import BrokerTesting
 import BrokerWire
 import BrokerWorld
 import Dispatch
+import GroupAssignors
 import Logging
 import NIOCore
 import Synchronization
@@ -321,14 +322,20 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
-    @Test func `the id of a member is ASCII, whatever its client is called`() async throws {
+    @Test func `the id of a member is ASCII, whatever its client is called, and so are patterns and protocols`()
+        async throws
+    {
         let (broker, client) = try await start(["group.initial.rebalance.delay.ms": "0"])
         let join = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "東京", subscribedTopicNames: ["t"])
         #expect(try await client.call(join, version: 1).errorCode == .invalidRequest)
-        let classic = JoinGroupRequest(
+        let search = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "m", subscribedTopicRegex: "東京")
+        #expect(try await client.call(search, version: 1).errorCode == .invalidRequest)
+        var classic = JoinGroupRequest(
             groupID: "g", sessionTimeoutMs: 10_000, groupInstanceID: "東京", protocolType: "consumer",
             protocols: [.init(name: "range")])
         #expect(try await client.call(classic, version: 5).memberID.hasPrefix("member-"))
+        (classic.groupID, classic.protocols) = ("h", [.init(name: "東京")])
+        #expect(try await client.call(classic, version: 5).errorCode == .invalidRequest)
         await broker.stop()
     }
 
@@ -345,6 +352,16 @@ struct BusyCoordinatorTests {
             #expect(try await client.call(begin, version: 4).errorCode == (isTaken ? .none : .invalidRequest))
         }
         await broker.stop()
+    }
+
+    /// Normalized, which is slow, the second instance would come last.
+    @Test func `the range assignor orders instances by their bytes, behind members that have none`() {
+        let topic = TopicID(high: 1, low: 1)
+        let members = [("a", "f"), ("b", "e\u{301}"), ("d", nil), ("c", nil)].map {
+            GroupAssignmentMember(id: $0, instanceID: $1, topics: [topic])
+        }
+        let answer = RangeGroupAssignor().assign(GroupAssignmentRequest(members: members, partitionCounts: [topic: 4]))
+        #expect(["c", "d", "b", "a"].map { answer[$0]?.first?.partition } == [0, 1, 2, 3])
     }
 
     /// Gives the first member everything, and cannot stand one that is called so.

@@ -81,7 +81,7 @@ package struct ConsumerGroup: Sendable {
     }
 
     package func member(of instanceID: String) -> ConsumerMember? {
-        members.values.first { $0.instanceID == instanceID }
+        members.values.first { $0.instanceID?.utf8.elementsEqual(instanceID.utf8) == true }
     }
 
     /// Those of some topics that no member subscribes to.

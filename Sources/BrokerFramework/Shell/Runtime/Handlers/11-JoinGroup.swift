@@ -25,10 +25,10 @@ struct JoinGroupHandler: APIHandler {
         guard request.protocols.count <= GroupSettings.maximumProtocolCount else {
             return refuse(.inconsistentGroupProtocol)
         }
-        let names = [request.groupID, request.groupInstanceID ?? client.id] + request.protocols.map(\.name)
-        // Members are sorted by their instances, which takes a thousand times as long where marks have to be put in order.
-        guard !names.areSlowToHash, request.groupInstanceID?.isComposed ?? true else { return refuse(.invalidRequest) }
-        // A member's id is hashed for each of its partitions, so only ASCII is given out.
+        // One step hashes the names of all members, some many times, and what is not ASCII takes fifty times as long.
+        guard !request.groupID.isSlowToHash, request.groupInstanceID?.isFitForInstance ?? true,
+            request.protocols.allSatisfy(\.name.isASCII)
+        else { return refuse(.invalidRequest) }
         guard request.memberID.isASCII else { return refuse(.unknownMemberId) }
         // It has to fit into a string of the protocol.
         let prefix = String((request.groupInstanceID ?? client.id).unicodeScalars.prefix(1024))
@@ -53,8 +53,7 @@ struct JoinGroupHandler: APIHandler {
     }
 }
 
-extension [String] {
-    /// Whether names that are not ASCII are too long for a coordinator to keep. They are normalized each time that they are hashed
-    /// or compared, while their shard is locked.
-    var areSlowToHash: Bool { reduce(0) { $0 + ($1.isASCII ? 0 : $1.utf8.count) } > 512 }
+extension String {
+    /// Whether it may be a `group.instance.id`: quick to hash, and equal to no other bytes.
+    var isFitForInstance: Bool { !isSlowToHash && isComposed }
 }

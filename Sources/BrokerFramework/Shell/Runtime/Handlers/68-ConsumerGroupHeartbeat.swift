@@ -201,12 +201,12 @@ extension ConsumerGroupHeartbeatRequest {
         if memberID.isEmpty, version >= 1 || memberEpoch != 0 { return "MemberId can't be empty." }
         if memberEpoch < -2 { return "MemberEpoch is invalid." }
         if memberEpoch == -2, instanceID == nil { return "InstanceId can't be null." }
-        if subscribedTopicRegex?.isSlowToHash == true { return "A pattern that is not ASCII must be shorter." }
+        if subscribedTopicRegex?.isASCII == false { return "A pattern must be ASCII, as the names of topics are." }
         guard memberEpoch == 0 else { return nil }
-        if [groupID, instanceID ?? ""].areSlowToHash { return "Names that are not ASCII must be shorter." }
         // As for JoinGroup.
+        if groupID.isSlowToHash { return "A GroupId that is not ASCII must be shorter." }
         if !memberID.isASCII { return "MemberId must be ASCII, as a UUID is." }
-        if instanceID?.isComposed == false { return "InstanceId must be in composed letters (NFC)." }
+        if instanceID?.isFitForInstance == false { return "InstanceId must be ASCII, or short and composed (NFC)." }
         if topicPartitions?.isEmpty == false { return "TopicPartitions must be empty when (re-)joining." }
         return subscribedTopicNames == nil && subscribedTopicRegex == nil
             ? "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining." : nil
