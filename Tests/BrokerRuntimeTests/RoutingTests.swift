@@ -220,7 +220,7 @@ struct RoutingTests {
     }
 
     /// In the last case the codecs alternate.
-    @Test(.timeLimit(.minutes(1)), arguments: [(20 << 20, 0, 7), (0, 200_000, 20), (0, 0, 3955)])
+    @Test(.timeLimit(.minutes(1)), arguments: [(20 << 20, 0, 7), (0, 200_000, 20), (0, 0, 3957)])
     func `who has put much work before the others is sent back, and they are not`(
         byteCount: Int, headerCount: Int, takenCount: Int
     ) async throws {

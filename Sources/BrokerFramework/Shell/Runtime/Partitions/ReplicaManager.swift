@@ -88,7 +88,7 @@ package final class ReplicaManager: Sendable {
     let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
     let (routed, placing) = (TopicShares(limit: 128 << 20), TopicShares(limit: 512))
-    /// What each owner has sent to a topic and is yet to be routed, as `Router.effort(for:)` estimates it: as a rule a few seconds of work.
+    /// What each owner has sent to a topic and is yet to be routed, as `Partition.route` estimates it: as a rule a few seconds of work.
     let unrouted = InFlightBudget(limit: 128 << 20)
     let placingTurns = TurnsByName()
     /// As of the last round: strangers may ask.

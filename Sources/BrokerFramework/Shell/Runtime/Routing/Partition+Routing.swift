@@ -1,4 +1,5 @@
 import BrokerCommitLog
+import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives
@@ -32,11 +33,23 @@ extension Partition {
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.
         let newest = try? RecordBatch(batch)
-        let credit = unrouted.map { InFlightBudget.Credit(router.effort(for: admitted), of: share, in: $0) }
+        let credit = unrouted.map { InFlightBudget.Credit(effort(of: admitted, for: router), of: share, in: $0) }
         router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil, of: owner, (taken.end, credit))
         return AppendedBatch(
             partition: self, baseOffset: -1, end: taken.end, logAppendTime: -1, logStartOffset: log.logStartOffset,
             isAcknowledged: false)
+    }
+
+    /// What it takes to route the batch that comes next, counted in decompressed bytes.
+    private func effort(of batch: BatchAdmission.Admitted, for router: Router) -> Int {
+        let (bytes, count) = (batch.expandedByteCount, Int(batch.header.recordCount))
+        let codec = batch.header.attributes.compression
+        // Small batches of one codec share a decision. That waits for other brokers twice, and for each partition that gets records.
+        let isAlone = router.lastCodec.exchange(Int(codec.rawValue), ordering: .relaxed) != codec.rawValue
+        let share = isAlone ? Router.byteCountAtOnce : min(bytes, Router.byteCountAtOnce)
+        let width = partitions?.hasCompany == true ? partitions?.metadata.image.topics[id]?.partitions.count : 0
+        let deliveries = min((width ?? 0) * share, count * Router.byteCountAtOnce)
+        return 1024 + bytes * (codec == .gzip ? 8 : 1) + 128 * count + 2 * share + deliveries / 2
     }
 
     /// Writes into an intake how far its producers are, for replicas that begin behind their batches. Answers where that ends. May block.

@@ -54,7 +54,7 @@ final class Router: Sendable {
     }
 
     /// Small batches are brought on their way together, up to so many bytes when they are decompressed.
-    private static let byteCountAtOnce = 16 << 10
+    static let byteCountAtOnce = 16 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
     private static let quickByteCount = 4 << 20
     /// A batch on its way counts for so many bytes at least, with what waits for it.
@@ -75,7 +75,7 @@ final class Router: Sendable {
     private let world: World
     let logger: Logger
     /// The codec of the batch that came last.
-    private let lastCodec = Atomic<Int>(0)
+    let lastCodec = Atomic<Int>(0)
     private let state = Mutex(State())
 
     init(from source: Partition, by intake: Partition, partitions: ReplicaManager, lane: SideLane) {
@@ -129,18 +129,6 @@ final class Router: Sendable {
             }
             if !waits { then(error) }
         }
-    }
-
-    /// What it takes to route the batch that comes next, counted in decompressed bytes.
-    func effort(for batch: BatchAdmission.Admitted) -> Int {
-        let (bytes, count) = (batch.expandedByteCount, Int(batch.header.recordCount))
-        let codec = batch.header.attributes.compression
-        // Small batches of one codec share a decision. That waits for other brokers twice, and for each partition that gets records.
-        let isAlone = lastCodec.exchange(Int(codec.rawValue), ordering: .relaxed) != codec.rawValue
-        let share = isAlone ? Self.byteCountAtOnce : min(bytes, Self.byteCountAtOnce)
-        let width = partitions?.hasCompany == true ? partitions?.metadata.image.topics[topic]?.partitions.count : 0
-        let deliveries = min((width ?? 0) * share, count * Self.byteCountAtOnce)
-        return 1024 + bytes * (codec == .gzip ? 8 : 1) + 128 * count + 2 * share + deliveries / 2
     }
 
     /// How many records are not yet where they belong, or nearly so: decisions count, too.
