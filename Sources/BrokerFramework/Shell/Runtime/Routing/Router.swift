@@ -57,8 +57,8 @@ final class Router: Sendable {
     static let byteCountAtOnce = 16 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
     private static let quickByteCount = 4 << 20
-    /// A batch on its way counts for so many bytes at least, with what waits for it.
-    private static let leastWeight = 1 << 10
+    /// A batch on its way counts for so many bytes at least. So they are a few thousand: more would keep the brokers from all else.
+    private static let leastWeight = 64 << 10
     private static let pauseMilliseconds: Int64 = 200
     /// For so many milliseconds an intake in a cluster keeps what has arrived: a replica that was away for less misses no producer.
     private static let memory: Int64 = 300_000
@@ -213,7 +213,7 @@ final class Router: Sendable {
                     letGo()
                     do throws(PartitionError) {
                         if let error { throw error }
-                        if let kept { try bring(kept) } else { run() }
+                        if let kept, partitions?.routed.hasRoom(for: topic) == true { try bring(kept) } else { run() }
                     } catch { pause(because: error) }
                 }
             }
