@@ -308,12 +308,13 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
-    @Test func `no member joins whose id has marks to be put in order`() async throws {
+    @Test func `no member joins whose instance is slow to compare`() async throws {
         let (broker, client) = try await start()
         var join = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "m", subscribedTopicNames: ["t"])
-        for (instance, code) in [("a\u{301}\u{316}", ErrorCode.invalidRequest), ("Köln-東京", .none)] {
+        for instance in ["a\u{301}\u{316}", String(repeating: "a", count: 513), "Köln-東京"] {
             join.instanceID = instance
-            #expect(try await client.call(join, version: 1).errorCode == code)
+            #expect(
+                try await client.call(join, version: 1).errorCode == (instance.first == "K" ? .none : .invalidRequest))
         }
         var classic = JoinGroupRequest(groupID: "h", sessionTimeoutMs: 10_000, groupInstanceID: "a\u{301}\u{316}")
         #expect(try await client.call(classic, version: 5).errorCode == .invalidRequest)

@@ -11,11 +11,9 @@ public struct RangeGroupAssignor: GroupAssignor, Plugin {
     public func assign(_ request: GroupAssignmentRequest) -> [String: Set<AssignablePartition>] {
         var assignment: [Int: Set<AssignablePartition>] = [:]
         // By what static members keep through restarts, so that they keep their partitions, too.
-        let members = request.members.sorted { one, other in
-            // By bytes: `<` normalizes what is not ASCII, which can take a thousand times as long.
-            let (left, right) = ((one.instanceID ?? "").utf8, (other.instanceID ?? "").utf8)
-            return left.elementsEqual(right) ? one.id < other.id : left.lexicographicallyPrecedes(right)
-        }
+        // As bytes: `<` normalizes what is not ASCII, which can take a thousand times as long.
+        let keyed = request.members.map { (key: Array("\($0.instanceID ?? "")\0\($0.id)".utf8), member: $0) }
+        let members = keyed.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.member)
         for (topic, readers) in GroupAssignmentRequest(members: members, partitionCounts: [:]).subscribers {
             let count = request.partitionCounts[topic] ?? 0
             let (share, rest) = count.quotientAndRemainder(dividingBy: readers.count)

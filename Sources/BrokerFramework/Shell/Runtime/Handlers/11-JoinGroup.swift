@@ -54,6 +54,6 @@ struct JoinGroupHandler: APIHandler {
 }
 
 extension String {
-    /// Whether it may be a `group.instance.id`: quick to hash, and equal to no other bytes.
-    var isFitForInstance: Bool { !isSlowToHash && isComposed }
+    /// Whether it may be a `group.instance.id`: quick to hash and compare, and equal to no other bytes. Java allows 249.
+    var isFitForInstance: Bool { utf8.count <= 512 && isComposed }
 }

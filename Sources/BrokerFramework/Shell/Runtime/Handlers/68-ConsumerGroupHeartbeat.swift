@@ -206,7 +206,7 @@ extension ConsumerGroupHeartbeatRequest {
         // As for JoinGroup.
         if groupID.isSlowToHash { return "A GroupId that is not ASCII must be shorter." }
         if !memberID.isASCII { return "MemberId must be ASCII, as a UUID is." }
-        if instanceID?.isFitForInstance == false { return "InstanceId must be ASCII, or short and composed (NFC)." }
+        if instanceID?.isFitForInstance == false { return "InstanceId must be composed (NFC), in 512 bytes." }
         if topicPartitions?.isEmpty == false { return "TopicPartitions must be empty when (re-)joining." }
         return subscribedTopicNames == nil && subscribedTopicRegex == nil
             ? "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining." : nil
