@@ -12,7 +12,7 @@ extension ClientCommand {
     var output: OutputFormat { connection.output }
 }
 
-/// One that does all of its work with an admin client, and does not go on for long. Others call `withAdmin` themselves.
+/// One that does all of its work with an admin client. Others call `withAdmin` themselves.
 protocol AdminCommand: ClientCommand {
     /// The topics the command is about; for one that does not exist, those with like names are told.
     var topics: [String] { get }
