@@ -6,6 +6,7 @@ import BrokerPrimitives
 import BrokerTestKit
 import BrokerTesting
 import BrokerWire
+import BrokerWorld
 import DefaultPlugins
 import Dispatch
 import NIOCore
@@ -216,6 +217,34 @@ struct RoutingTests {
         #expect(try await send(["acme"], by: client).errorCode == .none)
         #expect(try await values(in: broker) == [["0"], []])
         for _ in 0..<50 { left.signal() }
+        await broker.stop()
+    }
+
+    @Test(.timeLimit(.minutes(1)))
+    func `routers of an owner with plenty under way queue up, until another sends there`()
+        async throws
+    {
+        let broker = try await TestBroker().start()
+        let (client, partitions) = (try await TestClient(broker), broker.partitions)
+        try await client.create("t", partitions: 2, configs: Self.vip)
+        var builder = RecordBatchBuilder()
+        builder.append(timestamp: 1000, key: ByteBuffer(string: "acme"), value: ByteBuffer(string: "greedy"))
+        let sender = LocalSender(RequestContext(principal: "User:a", host: "", listener: "", clientID: nil))
+        let routers = try (0...1).map { try partitions.leading("t", $0).router() }
+        partitions.routed.hold(20 << 20, for: .one, of: "greedy")
+        let (turns, given) = AsyncStream.makeStream(of: TurnsByName.Turn.self)
+        partitions.routerTurns.wait(for: "greedy") { given.yield($0) }
+        let turn = await turns.first { _ in true }
+        for router in routers { router.advance(of: "greedy") }
+        while partitions.routerTurns.count(of: "greedy") < 2 { await Task.yield() }
+        var room = Int.max
+        _ = try partitions.leading("t", 1)
+            .append(ProducedBatch(builder.build(.none), version: 9, acks: .leader, sender: sender), room: &room)
+        #expect(try await send(["acme"], by: client).errorCode == .none)
+        #expect(try await values(in: broker) == [["0"], []])
+        turn?.end()
+        while !routers[1].isIdle { await Task.yield() }
+        #expect(try await values(in: broker) == [["0", "greedy"], []])
         await broker.stop()
     }
 

@@ -90,7 +90,7 @@ package final class ReplicaManager: Sendable {
     let (routed, placing) = (TopicShares(limit: 128 << 20), TopicShares(limit: 512))
     /// What each owner has sent to a topic and is yet to be routed, as `Partition.route` estimates it: as a rule a few seconds of work.
     let unrouted = InFlightBudget(limit: 128 << 20)
-    let placingTurns = TurnsByName()
+    let (routerTurns, placingTurns) = (TurnsByName(), TurnsByName())
     /// As of the last round: strangers may ask.
     let isRoutingStalled = Atomic(false)
     /// Whether routers may work.

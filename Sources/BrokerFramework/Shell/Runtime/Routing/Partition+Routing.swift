@@ -68,7 +68,7 @@ extension Partition {
         let deadline = settings.settlingDeadline.min(
             world.monotonicMilliseconds + Self.longestSettling, ordering: .relaxed
         ).newValue
-        while try !router().isTopicRouted {
+        while try router().partitions?.areRouted(id) != true {
             guard world.monotonicMilliseconds < deadline else {
                 throw PartitionError(
                     .requestTimedOut, "Records sent before partitioner.mode changed are still on their way; try again.")

@@ -157,7 +157,9 @@ extension ReplicaManager {
     func areRouted(_ topic: TopicID) -> Bool {
         let count = metadata.image.topics[topic]?.partitions.count ?? 0
         let led = (0..<count).lazy.compactMap { try? self.leading(topic, PartitionIndex($0)) }
-        guard led.allSatisfy({ (try? $0.router())?.isIdle ?? true }) else { return false }
+        guard isRouting.load(ordering: .acquiring), led.allSatisfy({ (try? $0.router())?.isIdle ?? true }) else {
+            return false
+        }
         // Or each of them would ask all.
         for partition in led { partition.settled() }
         return true

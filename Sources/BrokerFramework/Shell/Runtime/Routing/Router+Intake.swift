@@ -25,6 +25,21 @@ extension Router {
         var next: Offset { end == decision.offsets.upperBound + 1 ? end : decision.offsets.upperBound }
     }
 
+    struct Work: Sendable {
+        var decision: RoutingDecision
+        var records: RoutedRecords
+        /// Where the decision ends in the intake.
+        var end: Offset
+    }
+
+    func read(_ offsets: Range<Offset>, _ room: Int) throws(PartitionError) -> RoutedRecords {
+        var records = RoutedRecords(batches: [], records: [])
+        try visit(from: offsets.lowerBound, to: offsets.upperBound) { batch throws(PartitionError) in
+            try records.add(batch, of: intake, room)
+        }
+        return records
+    }
+
     func whole(_ written: Written) throws(PartitionError) -> RoutingDecision {
         guard written.isOutline else { return written.decision }
         var whole: RoutingDecision?

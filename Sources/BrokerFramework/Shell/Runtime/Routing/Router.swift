@@ -33,6 +33,10 @@ final class Router: Sendable {
         var newest: RecordBatch?
         /// Who has sent last: the work takes that one's turns.
         var owner = ""
+        /// Whether another has sent before, whose records must not wait for the owner's other topics.
+        var isShared = false
+        /// Whether it waits behind the owner's other routers.
+        var isQueued = false
         /// What waits for a turn while that is unknown.
         var unowned: [@Sendable () -> Void] = []
         var isOver = false
@@ -100,7 +104,10 @@ final class Router: Sendable {
         guard partitions?.isRouting.load(ordering: .acquiring) == true else { return }
         let (begins, unowned) = state.withLock { state in
             state.hasNews = true
-            if let owner { state.owner = owner }
+            if let owner, owner != state.owner {
+                (state.isShared, state.owner) = (!state.owner.isEmpty, owner)
+                if exchange(&state.isQueued, with: false) { state.isRunning = false }
+            }
             if case (let end, let credit?) = owed, !state.isOver { state.credits.append((end, credit)) }
             state.backlog.byteCount += Int64(batch?.buffer.readableBytes ?? 0)
             if !state.isRunning, let bytes = batch?.buffer, bytes.readableBytes <= 4 << 10 {
@@ -136,12 +143,6 @@ final class Router: Sendable {
         let (position, isRunning) = state.withLock { ($0.position, $0.isRunning) }
         return position != nil && !isRunning
             ? 0 : max(0, intake.log.logEndOffset - (position ?? intake.log.logStartOffset))
-    }
-
-    /// Whether everything that was sent to the topic is where it belongs.
-    var isTopicRouted: Bool {
-        guard let partitions, partitions.isRouting.load(ordering: .acquiring) else { return false }
-        return partitions.areRouted(topic)
     }
 
     /// Whether nothing is on its way from here. What was left by an earlier life of the broker is begun with.
@@ -191,19 +192,20 @@ final class Router: Sendable {
     // MARK: Working
 
     /// - Parameter room: how much may be decompressed at once.
-    private func run(room: Int = quickByteCount) {
+    private func run(room: Int = quickByteCount, in turn: TurnsByName.Turn? = nil) {
         guard !isOver else { return }
         let (missing, owner) = state.withLock { ($0.missing, $0.owner) }
         let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.takesNothing(topic, $0) == true }
         // That much waits for a partition that is away is not its senders' doing.
         if isInVain { state.withLock { $0.credits = [] } }
+        if turn == nil, room < .max, queueUp() { return }
         // One owner's topics can hold all that there is.
         let mayGoOn = partitions.map { $0.routed.hasRoom(for: topic) || room < .max && $0.routed.holdsNothing(owner) }
         guard mayGoOn != false, !isInVain else { return runLater() }
         do throws(PartitionError) {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
-            if intake.isAcknowledged(below: work.end) { return try bring(work) }
+            if intake.isAcknowledged(below: work.end) { return try bring(work, in: turn) }
             let byteCount =
                 work.records.memoryByteCount + MemoryLayout<RoutingDecision.Run>.stride * work.decision.runs.count
             let (kept, held) = partitions?.routed.mayKeep(byteCount) == true ? (work, byteCount) : (nil, 0)
@@ -213,7 +215,8 @@ final class Router: Sendable {
                     letGo()
                     do throws(PartitionError) {
                         if let error { throw error }
-                        if let kept, partitions?.routed.hasRoom(for: topic) == true { try bring(kept) } else { run() }
+                        guard let kept, partitions?.routed.hasRoom(for: topic) == true else { return run() }
+                        if !queueUp() { try bring(kept) }
                     } catch { pause(because: error) }
                 }
             }
@@ -221,6 +224,21 @@ final class Router: Sendable {
             if error.lacksRoom { return runAlone() }
             pause(because: error)
         }
+    }
+
+    /// While an owner has plenty under way, its routers go on one after the other. Answers whether this one has to wait so.
+    private func queueUp() -> Bool {
+        let owner = state.withLock { state in
+            state.isQueued = !state.isShared && partitions?.routed.holdsPlenty(state.owner) == true
+            return state.isQueued ? state.owner : nil
+        }
+        guard let owner else { return false }
+        partitions?.routerTurns.wait(for: owner) { [self] turn in
+            // A partitioner may hang, or a broker.
+            _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak turn] in turn?.end() }
+            inTurn { if self.state.withLock({ exchange(&$0.isQueued, with: false) }) { self.run(in: turn) } }
+        }
+        return true
     }
 
     /// Work that is nobody's waits outside of the lane, where who sends next can take it over: others may have left much of it.
@@ -246,13 +264,6 @@ final class Router: Sendable {
     /// Goes on with what is large when it is decompressed, while no other router does.
     private func runAlone() {
         partitions?.largeBatches.inTurn(for: state.withLock { $0.owner }) { self.run(room: .max) }
-    }
-
-    private struct Work: Sendable {
-        var decision: RoutingDecision
-        var records: RoutedRecords
-        /// Where the decision ends in the intake.
-        var end: Offset
     }
 
     /// What to do next; nil if there is nothing.
@@ -342,7 +353,7 @@ final class Router: Sendable {
     }
 
     /// Brings records to their partitions, and goes on when they are there.
-    private func bring(_ work: Work) throws(PartitionError) {
+    private func bring(_ work: Work, in turn: TurnsByName.Turn? = nil) throws(PartitionError) {
         guard let partitions, let topic = partitions.metadata.image.topics[topic] else {
             throw PartitionError(.unknownTopicOrPartition)
         }
@@ -357,6 +368,7 @@ final class Router: Sendable {
         let settle: @Sendable (PartitionError?) -> Void = { [self] error in
             guard let problem = gathering.settle({ $0 = error ?? $0 }) else { return }
             letGo()
+            turn?.end()
             if let problem { return pause(because: problem) }
             carriedOut()
             runSoon()
@@ -368,6 +380,7 @@ final class Router: Sendable {
                 settle(error)
             }
         }
+        if !partitions.routed.holdsPlenty(state.withLock { $0.owner }) { turn?.end() }
         settle(nil)
     }
 
@@ -420,14 +433,6 @@ final class Router: Sendable {
     }
 
     // MARK: Reading the intake
-
-    private func read(_ offsets: Range<Offset>, _ room: Int) throws(PartitionError) -> RoutedRecords {
-        var records = RoutedRecords(batches: [], records: [])
-        try visit(from: offsets.lowerBound, to: offsets.upperBound) { batch throws(PartitionError) in
-            try records.add(batch, of: intake, room)
-        }
-        return records
-    }
 
     /// The next records that nothing was decided about; nil if there are none, and it has come to rest.
     private func read(from position: Offset, _ room: Int) throws(PartitionError) -> RoutedRecords? {

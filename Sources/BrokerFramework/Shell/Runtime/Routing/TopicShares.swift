@@ -16,6 +16,9 @@ final class TopicShares: Sendable {
 
     func holdsNothing(_ owner: String) -> Bool { held.withLock { $0.byOwner[owner] == nil } }
 
+    /// Whether all of an owner's topics together hold so much that others' requests wait behind it: an eighth.
+    func holdsPlenty(_ owner: String) -> Bool { held.withLock { $0.byOwner[owner, default: 0] > limit / 8 } }
+
     /// What could be let go and made again gets a quarter at most.
     func mayKeep(_ count: Int) -> Bool { held.withLock { $0.all + count < limit / 4 } }
 
