@@ -1,5 +1,4 @@
 import BrokerPluginAPI
-import Crypto
 
 /// The broker's side of SCRAM (RFC 5802, section 5).
 struct ScramServer: SASLServer {

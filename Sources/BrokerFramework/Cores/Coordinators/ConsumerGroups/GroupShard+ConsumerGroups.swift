@@ -1,5 +1,4 @@
 internal import NIOCore
-internal import OrderedCollections
 internal import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire

@@ -1,4 +1,3 @@
-internal import BrokerCommitLog
 internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives

@@ -4,7 +4,6 @@ import BrokerMetadata
 import BrokerPrimitives
 import BrokerWire
 import Logging
-import NIOCore
 
 /// Changes of who votes (KIP-853).
 extension QuorumController {

@@ -1,7 +1,6 @@
 package import BrokerCoordinators
 package import BrokerModel
 internal import BrokerPrimitives
-internal import BrokerWorld
 internal import DequeModule
 
 /// The writes of a shard that lie in its log and are not committed yet, in the order in which they lie there.

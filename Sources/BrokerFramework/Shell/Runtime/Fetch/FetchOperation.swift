@@ -1,4 +1,3 @@
-import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
 import BrokerNetwork

@@ -1,6 +1,5 @@
 import BrokerMetadata
 import BrokerModel
-import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore

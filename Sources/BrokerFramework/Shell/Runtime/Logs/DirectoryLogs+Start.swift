@@ -5,7 +5,6 @@ internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWorld
 internal import Logging
-internal import Synchronization
 
 /// What a log directory needs done when the broker starts.
 extension DirectoryLogs {

@@ -1,5 +1,4 @@
 import BrokerCommitLog
-import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives

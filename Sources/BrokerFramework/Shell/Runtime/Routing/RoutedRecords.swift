@@ -1,5 +1,4 @@
 import BrokerModel
-import BrokerPluginAPI
 import BrokerPrimitives
 import NIOCore
 
