@@ -57,6 +57,8 @@ final class QuorumSimulation: @unchecked Sendable {
     var far: NodeID?
     /// A node that has registered as one that could not take those.
     var older: NodeID?
+    /// How many milliseconds work on other threads takes; nil to leave it to chance.
+    var workTime: Int64?
     var blocked: Set<Link> = []
     private(set) var lives: [NodeID: Life] = [:]
     private(set) var disks: [NodeID: CrashStorage] = [:]
@@ -144,7 +146,8 @@ final class QuorumSimulation: @unchecked Sendable {
             policyReview: TopicPolicyReview([], containment: containment, timers: timers, world: world, logger: logger),
             // Much may happen while a snapshot is encoded.
             workers: BorrowedThreads { [self] work in
-                _ = timers.schedule(afterMilliseconds: chance(20) ? Int64(random.number(1...5000)) : 0, work)
+                let time = workTime ?? (chance(20) ? Int64(random.number(1...5000)) : 0)
+                _ = timers.schedule(afterMilliseconds: time, work)
             },
             world: world, timers: timers, logger: logger)
         let controller = ControllerDriver(driven)

@@ -119,7 +119,7 @@ package final class ControllerDriver: Sendable {
 
     /// Decides a change here, if this node's controller is the active one.
     ///
-    /// - Parameter line: the connection over which another node has forwarded it. Others' wait there, so it has a place of its own.
+    /// - Parameter line: the connection over which another node has forwarded it. Others' wait there.
     package func decide<Command: ControllerCommand>(
         _ command: Command, for context: ControllerRequestContext, over line: UInt64 = 0,
         then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
@@ -137,8 +137,9 @@ package final class ControllerDriver: Sendable {
             let name = "\(Command.apiKey.rawValue) \(line) \(client.owner)"
             return turns.hand({ work(then: then) }, of: name, now: timers.now, to: inTurn)
         }
-        // One at a time, by turns of their owners, and with a pause in which all small ones get through.
-        turns.wait(for: "large \(line) \(client.owner)") { [self] own in
+        // One at a time, by turns of owners, with a pause for all small ones. A forwarded one that would wait for its owner's is sent back.
+        let name = "large \(client.owner)"
+        let isTaken = turns.wait(for: name, mostWaiting: line == 0 ? .max : turns.count(of: name)) { [self] own in
             turns.wait(for: "large") { [self] only in
                 inTurn { [self] in
                     let begun = timers.now()
@@ -152,6 +153,7 @@ package final class ControllerDriver: Sendable {
                 }
             }
         }
+        if !isTaken { then(.failure(KafkaError(.notController))) }
     }
 
     @Sendable private func inTurn(_ work: @escaping TurnsByName.Work) { controller.execute { $0.inTurn(work) } }
@@ -173,7 +175,7 @@ package final class ControllerDriver: Sendable {
                     if let answer { return then(.success(answer)) }
                     guard standing != .stopped else { return then(.failure(Self.noController)) }
                     // It has not been decided, or nobody has heard of it: whoever leads next decides it.
-                    _ = timers.schedule(afterMilliseconds: 50) { [self] in
+                    _ = timers.schedule(afterMilliseconds: 50 + Int64(context.byteCount >> 12)) { [self] in
                         guard timers.now() < deadline else { return then(.failure(Self.noController)) }
                         submit(command, for: context, by: deadline, channel, isRepeat: true, then)
                     }

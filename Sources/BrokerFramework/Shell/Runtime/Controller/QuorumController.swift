@@ -355,6 +355,10 @@ final class QuorumController {
         guard !isStopped, let active else {
             return then(.failure(KafkaError(.notController, "This is not the correct controller.")))
         }
+        // Heartbeats cannot wait, and seldom change anything; nothing depends on producer ids.
+        if isDecidingAside, ![.brokerHeartbeat, .allocateProducerIDs].contains(Command.apiKey) {
+            return inTurn { self.process(command, context, verdicts, then) }
+        }
         if !context.isVoterThere, let change = command as? any VoterChange, let voter = change.claim,
             context.rights.allows(.cluster(.alter)), let channel, (try? voters(after: change)) != nil,
             voter.id != settings.config.nodeID,
@@ -390,9 +394,7 @@ final class QuorumController {
                 command, for: context, judge: isJudged ? judge : nil, using: world.generator)
             return (decision, unjudged)
         }
-        guard context.isLarge else {
-            return conclude(command, decide(), context, verdicts, then)
-        }
+        guard context.isLarge else { return conclude(command, decide(), context, verdicts, then) }
         // The quorum would depose a leader that is silent for so long.
         isDecidingAside = true
         workers.run { [bound, basis = decided] in
@@ -400,14 +402,11 @@ final class QuorumController {
             bound.execute { controller in
                 controller.isDecidingAside = false
                 controller.turns.prepend {
-                    let now = controller.decided
-                    if now == basis || outcome.0.records.isEmpty && now?.epoch == basis?.epoch {
+                    if controller.decided == basis {
                         return controller.conclude(command, outcome, context, verdicts, then)
                     }
-                    // Brokers have changed something meanwhile, and might again.
-                    var context = context
-                    context.byteCount = 0
-                    controller.process(command, context, verdicts, then)
+                    // A broker has come or gone meanwhile.
+                    controller.inTurn { controller.process(command, context, verdicts, then) }
                 }
                 controller.inTurn {}
             }

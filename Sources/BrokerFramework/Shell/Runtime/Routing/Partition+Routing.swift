@@ -49,6 +49,7 @@ extension Partition {
         let share = isAlone ? Router.byteCountAtOnce : min(bytes, Router.byteCountAtOnce)
         let width = partitions?.hasCompany == true ? partitions?.metadata.image.topics[id]?.partitions.count : 0
         let deliveries = min((width ?? 0) * share, count * Router.byteCountAtOnce)
+        // Rough weights, in turn: the batch, its bytes (gzip is slow), its records, its part of a decision, and of the deliveries.
         return 1024 + bytes * (codec == .gzip ? 8 : 1) + 128 * count + 2 * share + deliveries / 2
     }
 

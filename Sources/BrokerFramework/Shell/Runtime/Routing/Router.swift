@@ -221,8 +221,8 @@ final class Router: Sendable {
                 }
             }
         } catch {
-            if error.lacksRoom { return runAlone() }
-            pause(because: error)
+            guard error.lacksRoom else { return pause(because: error) }
+            partitions?.largeBatches.inTurn(for: state.withLock { $0.owner }) { self.run(room: .max) }
         }
     }
 
@@ -259,11 +259,6 @@ final class Router: Sendable {
         let (routed, owner) = (partitions?.routed, state.withLock { $0.owner })
         routed?.hold(byteCount, for: topic, of: owner)
         return { [topic] in routed?.hold(-byteCount, for: topic, of: owner) }
-    }
-
-    /// Goes on with what is large when it is decompressed, while no other router does.
-    private func runAlone() {
-        partitions?.largeBatches.inTurn(for: state.withLock { $0.owner }) { self.run(room: .max) }
     }
 
     /// What to do next; nil if there is nothing.
