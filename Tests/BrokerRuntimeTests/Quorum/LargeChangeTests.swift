@@ -58,6 +58,14 @@ struct LargeChangeTests {
         #expect(answers(after: 200) == ["a"])
     }
 
+    @Test func `others have their turns before a request is decided again`() {
+        change(by: "first")
+        change(by: "second")
+        #expect(answers(after: 100).isEmpty)
+        simulation.lives[1]?.controller?.isGone(.init(broker: 1, epoch: 1))
+        #expect(answers(after: 3400) == ["second", "first"])
+    }
+
     @Test func `an owner has one place, over however many brokers it asks`() {
         for line: UInt64 in 1...3 { change(by: "greedy", over: line) }
         change(by: "modest", over: 4)

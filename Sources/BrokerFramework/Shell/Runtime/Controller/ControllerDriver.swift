@@ -125,7 +125,6 @@ package final class ControllerDriver: Sendable {
         then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
         @Sendable func work(then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void) {
-            if context.client != nil, context.isAbandoned() { return then(.failure(KafkaError(.requestTimedOut))) }
             // Its broker asks again. To wait here would hold up others' on that one's connection.
             if let client = context.client, !controller.value.admits(client.owner) {
                 return then(.failure(KafkaError(.notController)))
@@ -137,19 +136,13 @@ package final class ControllerDriver: Sendable {
             let name = "\(Command.apiKey.rawValue) \(line) \(client.owner)"
             return turns.hand({ work(then: then) }, of: name, now: timers.now, to: inTurn)
         }
-        // One at a time, by turns of owners, with a pause for all small ones. A forwarded one that would wait for its owner's is sent back.
+        // An owner has one place, and rests after it. What is forwarded and would wait for that is sent back.
         let name = "large \(client.owner)"
         let isTaken = turns.wait(for: name, mostWaiting: line == 0 ? .max : turns.count(of: name)) { [self] own in
-            turns.wait(for: "large") { [self] only in
-                inTurn { [self] in
-                    let begun = timers.now()
-                    work { [timers] result in
-                        then(result)
-                        _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000) {
-                            only.end()
-                            own.end()
-                        }
-                    }
+            inTurn { [timers, begun = timers.now()] in
+                work { result in
+                    then(result)
+                    _ = timers.schedule(afterMilliseconds: min((timers.now() - begun) / 4_000_000, 500), own.end)
                 }
             }
         }

@@ -5,12 +5,18 @@ import BrokerPrimitives
 import BrokerWire
 import Logging
 
-/// Changes of who votes (KIP-853).
+/// Who votes, and changes of that (KIP-853).
 extension QuorumController {
+    /// Whether no other node could lead.
+    var isAlone: Bool { quorum.voters.ids == [settings.config.nodeID] }
+    /// The node that leads the quorum, and where its controller is found; nil if it is not known, or this one: what a node sent
+    /// to itself would pass for another's.
+    var leader: KnownLeader? { quorum.leader.flatMap { $0.id == settings.config.nodeID ? nil : $0 } }
+
     /// A voter that cannot be reached would count, and never vote (KIP-853).
     func find(
         _ voter: VoterClaim, at endpoint: Endpoint, _ channel: ControllerChannel,
-        then: @escaping @Sendable (QuorumController, Bool) -> Void
+        then: @escaping @Sendable (QuorumController, KafkaError?) -> Void
     ) {
         let vote = BrokerConsensus.VoteRequest(
             clusterID: settings.clusterID, voterID: voter.id, voterDirectoryID: voter.directoryID,
@@ -18,7 +24,9 @@ extension QuorumController {
             epoch: quorum.status.description.leader.epoch,
             logEnd: OffsetAndEpoch(offset: 0, epoch: 0), isPreVote: true)
         channel.find(endpoint.host, endpoint.port, asking: BrokerWire.VoteRequest(vote)) { [bound] isThere in
-            bound.execute { then($0, isThere) }
+            let message =
+                "The controller of node \(voter.id) with directory \(voter.directoryID) does not answer at \(endpoint.address); it has not become a voter."
+            bound.execute { then($0, isThere ? nil : KafkaError(.requestTimedOut, message)) }
         }
     }
 

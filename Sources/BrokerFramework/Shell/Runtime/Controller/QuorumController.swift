@@ -35,6 +35,7 @@ final class QuorumController {
     /// What clients want decided.
     private var turns: Deque<() -> Void> = []
     private var isTakingTurns = false
+    private let largeTurns = TurnsByName()
     private var window = AppendWindow()
     /// Whether a large request is being decided on another thread. The others wait, or it would be decided in vain.
     private var isDecidingAside = false
@@ -127,12 +128,6 @@ final class QuorumController {
     }
 
     // MARK: The quorum
-
-    /// Whether no other node could lead.
-    var isAlone: Bool { quorum.voters.ids == [settings.config.nodeID] }
-    /// The node that leads the quorum, and where its controller is found; nil if it is not known, or this one: what a node sent
-    /// to itself would pass for another's.
-    var leader: KnownLeader? { quorum.leader.flatMap { $0.id == settings.config.nodeID ? nil : $0 } }
 
     /// Lets the quorum do something, and draws the conclusions.
     func tell(_ event: (QuorumDriver) throws -> Void) {
@@ -349,8 +344,9 @@ final class QuorumController {
 
     func process<Command: ControllerCommand>(
         _ command: Command, _ context: ControllerRequestContext, _ verdicts: TopicPolicyReview.Verdicts,
-        _ then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
+        _ then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void, in turn: TurnsByName.Turn? = nil
     ) {
+        if context.client != nil, context.isAbandoned() { return then(.failure(KafkaError(.requestTimedOut))) }
         if context.isLocal, Command.apiKey == .brokerRegistration { hasBroker = true }
         guard !isStopped, let active else {
             return then(.failure(KafkaError(.notController, "This is not the correct controller.")))
@@ -365,13 +361,8 @@ final class QuorumController {
             let endpoint = voter.endpoints.preferring(settings.config.controllerListener).first,
             quorum.voters[voter.id]?.endpoints.contains(where: { $0.address == endpoint.address }) != true
         {
-            return find(voter, at: endpoint, channel) { controller, isThere in
-                guard isThere else {
-                    let message =
-                        "The controller of node \(voter.id) with directory \(voter.directoryID) does not "
-                        + "answer at \(endpoint.address); it has not become a voter."
-                    return then(.failure(KafkaError(.requestTimedOut, message)))
-                }
+            return find(voter, at: endpoint, channel) { controller, refusal in
+                if let refusal { return then(.failure(refusal)) }
                 var context = context
                 context.isVoterThere = true
                 controller.inTurn { controller.process(command, context, verdicts, then) }
@@ -395,18 +386,26 @@ final class QuorumController {
             return (decision, unjudged)
         }
         guard context.isLarge else { return conclude(command, decide(), context, verdicts, then) }
+        // Each decision has a turn of its own, and a pause after it in which all small ones get through.
+        guard let turn else {
+            largeTurns.wait(for: "") { [bound] turn in
+                bound.execute { $0.inTurn { bound.value.process(command, context, verdicts, then, in: turn) } }
+            }
+            return
+        }
         // The quorum would depose a leader that is silent for so long.
         isDecidingAside = true
-        workers.run { [bound, basis = decided] in
+        workers.run { [bound, timers, basis = decided, begun = timers.now()] in
             let outcome = decide()
             bound.execute { controller in
                 controller.isDecidingAside = false
                 controller.turns.prepend {
-                    if controller.decided == basis {
-                        return controller.conclude(command, outcome, context, verdicts, then)
+                    // A broker may have come or gone meanwhile.
+                    if controller.decided != basis { return controller.process(command, context, verdicts, then) }
+                    controller.conclude(command, outcome, context, verdicts, then)
+                    controller.active?.whenCommitted { _ in
+                        _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000, turn.end)
                     }
-                    // A broker has come or gone meanwhile.
-                    controller.inTurn { controller.process(command, context, verdicts, then) }
                 }
                 controller.inTurn {}
             }

@@ -5,7 +5,6 @@ import BrokerModel
 import BrokerReplication
 import BrokerWire
 import BrokerWorld
-import Dispatch
 import NIOCore
 import Synchronization
 
