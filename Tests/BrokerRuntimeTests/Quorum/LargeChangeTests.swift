@@ -66,6 +66,20 @@ struct LargeChangeTests {
         #expect(answers(after: 3400) == ["second", "first"])
     }
 
+    @Test(arguments: [false, true])
+    func `a slow decision holds others for three seconds, and counts if they change nothing`(othersChange: Bool) {
+        simulation.workTime = 30_000
+        change(by: "slow")
+        #expect(answers(after: 100).isEmpty)
+        simulation.workTime = 10
+        if othersChange {
+            simulation.addTopic(1)
+            change(by: "quick")
+            #expect(answers(after: 3100) == ["quick"] && simulation.acknowledged.count == 2)
+        }
+        #expect(answers(after: 30_000).last == (othersChange ? "slow is sent back" : "slow"))
+    }
+
     @Test func `an owner has one place, over however many brokers it asks`() {
         for line: UInt64 in 1...3 { change(by: "greedy", over: line) }
         change(by: "modest", over: 4)

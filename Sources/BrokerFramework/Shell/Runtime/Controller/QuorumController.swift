@@ -37,10 +37,10 @@ final class QuorumController {
     private var isTakingTurns = false
     private let largeTurns = TurnsByName()
     private var window = AppendWindow()
-    /// Whether a large request is being decided on another thread. The others wait, or it would be decided in vain.
-    private var isDecidingAside = false
-    /// Where the log ended after the last change that a client's request could depend on: producer ids are none.
-    private var changedUntil: Offset = 0
+    /// Of a large request that is being decided on another thread. The others wait for a while, or it would be decided in vain.
+    private var aside: TurnsByName.Turn? { didSet { inTurn {} } }
+    /// Of the leader, and of what a client's request could depend on: producer ids are not that.
+    private var changeCount = 0
     private var timer: Timers.Timer?
     private var warningDue = Int64.max
     private var isStopped = false
@@ -108,11 +108,8 @@ final class QuorumController {
         resign(KafkaError(.notController, "This controller was stopped."))
         whenStopped = then
         if isStopped { return end() }
-        tell { try $0.beginStop(timeoutMilliseconds: Self.longestHandover) }
+        tell { try $0.beginStop(timeoutMilliseconds: 2000) }
     }
-
-    /// How long to wait for another leader, in milliseconds.
-    private static let longestHandover: Int64 = 2000
 
     private func end() {
         isStopped = true
@@ -319,7 +316,7 @@ final class QuorumController {
 
     private func resign(_ reason: KafkaError) {
         active?.fail(reason)
-        active = nil
+        (active, changeCount) = (nil, changeCount + 1)
         status.set(.inactive)
     }
 
@@ -332,7 +329,7 @@ final class QuorumController {
     private func takeTurns() {
         let begun = now()
         while now() < begun + 20 {
-            guard !isDecidingAside, let turn = turns.popFirst() else {
+            guard aside == nil, let turn = turns.popFirst() else {
                 isTakingTurns = false
                 return
             }
@@ -352,7 +349,7 @@ final class QuorumController {
             return then(.failure(KafkaError(.notController, "This is not the correct controller.")))
         }
         // Heartbeats cannot wait, and seldom change anything; nothing depends on producer ids.
-        if isDecidingAside, ![.brokerHeartbeat, .allocateProducerIDs].contains(Command.apiKey) {
+        if aside != nil, ![.brokerHeartbeat, .allocateProducerIDs].contains(Command.apiKey) {
             return inTurn { self.process(command, context, verdicts, then) }
         }
         if !context.isVoterThere, let change = command as? any VoterChange, let voter = change.claim,
@@ -393,15 +390,22 @@ final class QuorumController {
             }
             return
         }
-        // The quorum would depose a leader that is silent for so long.
-        isDecidingAside = true
-        workers.run { [bound, timers, basis = decided, begun = timers.now()] in
+        // The quorum would depose a leader that is silent for so long. On busy processors it can take a minute.
+        aside = turn
+        _ = timers.schedule(afterMilliseconds: 3000) { [bound] in
+            bound.execute { if $0.aside === turn { $0.aside.take()?.end() } }
+        }
+        workers.run { [bound, timers, basis = changeCount, begun = timers.now()] in
             let outcome = decide()
             bound.execute { controller in
-                controller.isDecidingAside = false
+                let wasWaitedFor = controller.aside === turn
+                if wasWaitedFor { controller.aside = nil }
                 controller.turns.prepend {
-                    // A broker may have come or gone meanwhile.
-                    if controller.decided != basis { return controller.process(command, context, verdicts, then) }
+                    guard controller.changeCount == basis else {
+                        turn.end()
+                        if wasWaitedFor { return controller.process(command, context, verdicts, then) }
+                        return then(.failure(.again("The metadata changed while this was decided; ask for less.")))
+                    }
                     controller.conclude(command, outcome, context, verdicts, then)
                     controller.active?.whenCommitted { _ in
                         _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000, turn.end)
@@ -410,11 +414,6 @@ final class QuorumController {
                 controller.inTurn {}
             }
         }
-    }
-
-    /// Changes with the metadata, and with the leader; nil unless this node leads.
-    private var decided: OffsetAndEpoch? {
-        active.map { _ in OffsetAndEpoch(offset: changedUntil, epoch: quorum.status.description.leader.epoch) }
     }
 
     /// - Parameter outcome: the decision, and what the topic policies have to judge before it counts.
@@ -484,7 +483,7 @@ final class QuorumController {
             window.add(quorum.byteCount - before, of: client.owner, endingAt: end, now: now())
         }
         active = next
-        if records.contains(where: { if case .producerIDs = $0 { false } else { true } }) { changedUntil = end }
+        if records.contains(where: { if case .producerIDs = $0 { false } else { true } }) { changeCount += 1 }
         for case .partitionChange(let change) in records where change.leaderRecoveryState == 1 {
             status.uncleanElectionCount.wrappingAdd(1, ordering: .relaxed)
             logger.warning(

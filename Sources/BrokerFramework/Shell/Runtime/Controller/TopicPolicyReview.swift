@@ -117,5 +117,5 @@ package final class TopicPolicyReview: Sendable {
 
 extension KafkaError {
     /// Clients count it among the errors after which one may try again.
-    fileprivate static func again(_ message: String) -> KafkaError { KafkaError(.requestTimedOut, message) }
+    static func again(_ message: String) -> KafkaError { KafkaError(.requestTimedOut, message) }
 }
