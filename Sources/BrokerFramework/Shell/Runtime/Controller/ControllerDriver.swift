@@ -167,7 +167,7 @@ package final class ControllerDriver: Sendable {
                 channel.send(command, for: context, to: leader) { [self] answer in
                     if let answer { return then(.success(answer)) }
                     guard standing != .stopped else { return then(.failure(Self.noController)) }
-                    // It has not been decided, or nobody has heard of it: whoever leads next decides it.
+                    // It has not been decided, or nobody has heard of it. A large one is costly to send, so it waits longer.
                     _ = timers.schedule(afterMilliseconds: 50 + Int64(context.byteCount >> 12)) { [self] in
                         guard timers.now() < deadline else { return then(.failure(Self.noController)) }
                         submit(command, for: context, by: deadline, channel, isRepeat: true, then)

@@ -39,7 +39,7 @@ final class QuorumController {
     private var window = AppendWindow()
     /// Of a large request that is being decided on another thread. The others wait for a while, or it would be decided in vain.
     private var aside: TurnsByName.Turn? { didSet { inTurn {} } }
-    /// Of the leader, and of what a client's request could depend on: producer ids are not that.
+    /// Grows when the lead is lost, and with each change that a decision could depend on: producer ids are none.
     private var changeCount = 0
     private var timer: Timers.Timer?
     private var warningDue = Int64.max
