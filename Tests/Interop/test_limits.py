@@ -10,7 +10,7 @@ import threading
 
 import pytest
 
-from broker import PROMPT, until
+from broker import PROMPT, Broker, until
 from bystander import Bystander
 from conftest import create_topic
 from messages import API_VERSIONS, DELETE_RECORDS, DESCRIBE_CONFIGS, FETCH, LIST_OFFSETS, PRODUCE, WRITE_TXN_MARKERS
@@ -276,8 +276,12 @@ def test_readers_never_see_a_gap_or_a_record_twice_while_others_write(broker, to
         assert all(reader.result(30) == [b"%d" % i for i in range(total)] for reader in readers)
 
 
-def test_more_partitions_are_written_than_there_are_descriptors(start_broker):
+@pytest.mark.parametrize("limited", ["from the start", "while it runs"])
+def test_more_partitions_are_written_than_there_are_descriptors(start_broker, monkeypatch, limited):
+    if limited == "from the start":
+        monkeypatch.setattr(Broker, "prefix", ("prlimit", "--nofile=300"))
     broker = start_broker()
+    own = broker.descriptors()
     name = create_topic(broker, partitions=1500)
     resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (300, 300))
     with broker.connect(timeout=30) as wire:
@@ -291,7 +295,9 @@ def test_more_partitions_are_written_than_there_are_descriptors(start_broker):
                 {"name": name, "partitions": [{"index": i, "offset": 1} for i in left]}]).topics[0].partitions
             assert {(row.error, len(values(row))) for row in rows} - {(0, 0)} == {(0, 1)}
             left = [row.index for row in rows if not values(row)]
-        assert broker.descriptors() < 300
+        # Files leave half of a limit that the broker knows of. Another they use up, and give back some whenever they meet it.
+        if limited == "from the start":
+            until(lambda: broker.descriptors() <= own + 150 + 1, what="room for connections")
     broker.kill()
 
 

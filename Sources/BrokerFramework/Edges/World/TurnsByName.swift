@@ -67,15 +67,13 @@ package final class TurnsByName: Sendable {
     ) -> Bool {
         let count = waiting.withLock { waiting in
             let count = waiting[name]?.count
-            if count == nil {
-                waiting[name] = .init(initialCapacity: 1)
-            } else if count != mostWaiting {
-                waiting[name]?.append((begin, handed))
-            }
+            if count == nil { waiting[name] = .init(initialCapacity: 1) }
+            if let count, count < mostWaiting { waiting[name]?.append((begin, handed)) }
             return count
         }
-        if count == nil { begin(turn(of: name)) }
-        return count != mostWaiting
+        if let count { return count < mostWaiting }
+        begin(turn(of: name))
+        return true
     }
 
     /// The same for work that is done in one go, on a queue: each name takes one of its threads at most.

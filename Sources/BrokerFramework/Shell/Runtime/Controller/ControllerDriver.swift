@@ -138,7 +138,7 @@ package final class ControllerDriver: Sendable {
         }
         // An owner has one place, and rests after it. What is forwarded and would wait for that is sent back.
         let name = "large \(client.owner)"
-        let isTaken = turns.wait(for: name, mostWaiting: line == 0 ? .max : turns.count(of: name)) { [self] own in
+        let isTaken = turns.wait(for: name, mostWaiting: line == 0 ? .max : 0) { [self] own in
             inTurn { [timers, begun = timers.now()] in
                 work { result in
                     then(result)
