@@ -1,3 +1,6 @@
+import BrokerTestKit
+import BrokerWorld
+import Dispatch
 import NIOCore
 import NIOEmbedded
 import NIOPosix
@@ -68,6 +71,53 @@ struct LoopTurnsTests {
         }
         loop.execute { for number in 0..<20 { ask(Int64(number)) } }
         try await end.futureResult.get()
+    }
+
+    @Test func `few of an owner pass the queue until it moves, and take nothing from others`() async throws {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let (turns, later) = (LoopTurns(loop), loop.makePromise(of: Bool.self))
+        try await loop.submit {
+            turns.enqueue { later.succeed(turns.letsPass("greedy")) }
+            #expect((0..<1000).count { _ in turns.letsPass("greedy") } == 4)
+            #expect((0..<1000).count { _ in turns.letsPass("leaving", counting: 1_000_000) } == 50)
+            #expect(turns.letsPass("node"))
+        }.get()
+        #expect(try await later.futureResult.get())
+    }
+
+    @Test func `who asks for the versions on many connections of a crowded loop does not go before all others`()
+        async throws
+    {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let (done, go) = (Progress(), DispatchSemaphore(value: 0))
+        let handler = TestHandler { _, _, reply in
+            done.count.add(1, ordering: .relaxed)
+            reply.send("done")
+        }
+        // Each request takes a third of a second.
+        let timers = Timers.eventLoops(group) { done.count.load(ordering: .relaxed) * 333_000_000 }
+        let server = NetworkServer(group: group, handler: handler, config: .test(), timers: timers)
+        let port = try await server.listen(name: "TEST", host: "127.0.0.1", port: 0)
+        var clients: [RawConnection] = []
+        for number in 0...40 {
+            clients.append(try await RawConnection.open(port: port, from: number < 40 ? "127.0.0.1" : "127.0.0.2"))
+            try await clients[number].send(framed("hello"))
+            _ = await clients[number].frame()
+        }
+        await withCheckedContinuation { standing in
+            group.next().execute {
+                standing.resume()
+                go.wait()
+            }
+        }
+        for client in clients.dropLast() { try await client.send(framed("\0\u{12}")) }
+        try await clients[40].send(framed("other"))
+        go.signal()
+        let order = await handler.requests.first(82).suffix(41).map(\.text)
+        #expect(try #require(order.firstIndex(of: "other")) < 20)
+        await server.stopAccepting()
+        await server.drain(grace: .zero)
+        try await group.shutdownGracefully()
     }
 
     @Test func `cheap turns do not each wait for a round of a busy loop`() async throws {

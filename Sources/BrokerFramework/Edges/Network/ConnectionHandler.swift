@@ -328,7 +328,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var mustQueue: Bool {
         guard let key = accumulator.nextKey else { return false }
         return key != APIKey.apiVersions.rawValue
-            || accumulator.heldByteCount > min(1024, accumulator.nextByteCount) + 4
+            || accumulator.heldByteCount > min(1024, accumulator.nextByteCount) + 4 || !turns.letsPass(owner)
     }
 
     /// Takes no more frames; answers how to go on when the others of the event loop have had their turn.

@@ -68,10 +68,9 @@ package final class Handshakes: Sendable {
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             let bytes = unwrapInboundIn(data)
-            if isOver, waiting.isEmpty {
-                // So little is what other nodes ask to see whether this one runs.
-                if bytes.readableBytes <= 1024 { return context.fireChannelRead(data) }
-                if !turns.isCrowded { return decrypt(bytes, context) }
+            // So little is what other nodes ask to see whether this one runs.
+            if isOver, waiting.isEmpty, !turns.isCrowded || bytes.readableBytes <= 1024 && turns.letsPass(host) {
+                return decrypt(bytes, context)
             }
             // A listener that reads by itself would go on doing so.
             guard waiting.count < 32 else { return context.close(promise: nil) }
@@ -99,9 +98,11 @@ package final class Handshakes: Sendable {
         /// A producer that wants no answers may leave at once; but thousands may, and these cannot wait for turns.
         func channelInactive(context: ChannelHandlerContext) {
             if isOver, !waiting.isEmpty {
-                let end = Machine.threadMilliseconds + 50
-                while !turns.isOverrun, Machine.threadMilliseconds < end, let piece = nextPiece() {
+                var took: Int64 = 0
+                while !turns.isOverrun, turns.letsPass(host, counting: took), let piece = nextPiece() {
+                    let begun = context.eventLoop.now
                     decrypt(piece, context)
+                    took = (context.eventLoop.now - begun).nanoseconds
                 }
                 context.fireChannelReadComplete()
             }

@@ -17,6 +17,8 @@ final class LoopTurns: Sendable {
     private let queue = Mutex(FairQueue())
     /// Whether any stand in the queue, and it is not their turn.
     private let isQueueing = Atomic(false)
+    /// How many nanoseconds each owner has had past the queue since that last moved.
+    private let passing = Mutex<[String: Int64]>([:])
     /// How many connections wait that have used up a turn.
     private let backlogCount = Atomic(0)
     /// How often turns were left over for later.
@@ -72,6 +74,16 @@ final class LoopTurns: Sendable {
         note(now() - begun)
     }
 
+    /// Whether what cannot wait may pass the queue. Anybody can bring such, on thousands of connections, so an owner has 50 ms of it.
+    ///
+    /// - Parameter nanoseconds: count against those; where nothing is measured, so many that four pass.
+    func letsPass(_ owner: String, counting nanoseconds: Int64 = 12_500_000) -> Bool {
+        passing.withLock { passing in
+            passing[owner, default: 0] += nanoseconds
+            return passing[owner, default: 0] <= 50_000_000
+        }
+    }
+
     /// Calls `turn`, which notes its time, after those who found the loop crowded before. On the event loop.
     func enqueue(of owner: String? = nil, _ turn: @escaping @Sendable () -> Void) {
         guard queue.withLock({ $0.append(turn, of: owner) }) else { return }
@@ -83,6 +95,7 @@ final class LoopTurns: Sendable {
         eventLoop.afterPoll { [self] in
             isQueueing.store(false, ordering: .relaxed)
             busy.store(0, ordering: .relaxed)
+            passing.withLock { $0 = [:] }
             while case let before = busy.load(ordering: .relaxed), before < 20_000_000,
                 let turn = queue.withLock({ $0.first?.work })
             {
