@@ -64,34 +64,26 @@ enum OffsetRequests {
     private static func read(
         _ response: OffsetFetchResponse, of group: String, version: Int16
     ) throws(ClientError) -> [TopicPartition: CommittedOffset] {
-        var found: [TopicPartition: CommittedOffset] = [:]
-        func take(
-            _ topic: String, _ partition: PartitionIndex, _ offset: Offset, _ epoch: LeaderEpoch, _ metadata: String?,
-            _ error: ErrorCode
-        ) throws(ClientError) {
-            let partition = TopicPartition(topic: topic, partition: partition)
-            guard error == .none else {
-                throw GroupMember.explained(error, "offset of \(partition) in group '\(group)'")
-            }
-            guard offset >= 0 else { return }
-            found[partition] = CommittedOffset(offset, leaderEpoch: epoch, metadata: metadata ?? "")
-        }
         // Since version 8 they stand under their group, and the response has none itself.
         let answer = response.groups.first { $0.groupID == group }
         guard answer != nil || version < 8 else { throw AdminClient.unanswered(group) }
         let code: ErrorCode = answer?.errorCode ?? response.errorCode
         guard code == .none else { throw GroupMember.explained(code, "offsets of group '\(group)'") }
-        for topic in answer?.topics ?? [] {
-            for p in topic.partitions {
-                try take(
-                    topic.name, p.partitionIndex, p.committedOffset, p.committedLeaderEpoch, p.metadata, p.errorCode)
+        let newer = (answer?.topics ?? []).flatMap { topic in
+            topic.partitions.map {
+                (topic.name, $0.partitionIndex, $0.committedOffset, $0.committedLeaderEpoch, $0.metadata, $0.errorCode)
             }
         }
-        for topic in response.topics {
-            for p in topic.partitions {
-                try take(
-                    topic.name, p.partitionIndex, p.committedOffset, p.committedLeaderEpoch, p.metadata, p.errorCode)
+        let older = response.topics.flatMap { topic in
+            topic.partitions.map {
+                (topic.name, $0.partitionIndex, $0.committedOffset, $0.committedLeaderEpoch, $0.metadata, $0.errorCode)
             }
+        }
+        var found: [TopicPartition: CommittedOffset] = [:]
+        for (topic, number, offset, epoch, metadata, error) in newer + older {
+            let partition = TopicPartition(topic: topic, partition: number)
+            if error != .none { throw GroupMember.explained(error, "offset of \(partition) in group '\(group)'") }
+            if offset >= 0 { found[partition] = CommittedOffset(offset, leaderEpoch: epoch, metadata: metadata ?? "") }
         }
         return found
     }

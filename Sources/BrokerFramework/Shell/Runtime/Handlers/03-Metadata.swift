@@ -45,11 +45,8 @@ struct MetadataHandler: APIHandler {
         // The authorizer is asked eight questions about each topic.
         let most = request.includeTopicAuthorizedOperations ? 100 : 1_000
         guard let wanted = request.topics, !wanted.isEmpty else { return topics.partitionCount <= most }
-        var partitionCount = 0
-        for topic in wanted {
-            partitionCount += (topic.name.flatMap { topics[$0] } ?? topics[topic.topicID])?.partitions.count ?? 1
-        }
-        return partitionCount <= most
+        let found = wanted.lazy.map { $0.name.flatMap { topics[$0] } ?? topics[$0.topicID] }
+        return found.reduce(0) { $0 + ($1?.partitions.count ?? 1) } <= most
     }
 
     func handle(_ request: MetadataRequest, _ call: Call<MetadataRequest>) {
