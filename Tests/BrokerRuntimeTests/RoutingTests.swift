@@ -155,6 +155,30 @@ struct RoutingTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(1))) func `many intakes take turns at letting go, and each gets one`() async throws {
+        let clock = VirtualClock(start: nil)
+        let broker = try await TestBroker().start(world: clock.world, timers: clock.timers)
+        let client = try await TestClient(broker)
+        try await client.create("t", partitions: 192, configs: Self.vip)
+        var builder = RecordBatchBuilder()
+        builder.append(timestamp: 1000, key: ByteBuffer(string: "acme"), value: nil)
+        let routers = try (0..<192).map { try broker.partitions.leading("t", $0).router() }
+        for router in routers {
+            _ = try router.intake.append(builder.build(.none), from: .client)
+            router.advance()
+            while !router.isIdle { await Task.yield() }
+        }
+        // So that none has to wait for that.
+        for partition in broker.partitions.led { try partition.log.flush(now: 1000) }
+        var counts = [0]
+        for _ in 0..<5 {
+            _ = broker.partitions.releaseIntakes()
+            counts.append(routers.count { $0.intake.log.logStartOffset > 0 })
+        }
+        #expect(Set(counts) == [0, 64, 128, 192])
+        await broker.stop()
+    }
+
     @Test func `an intake has one router, also if a partition that is gone asks for another`() async throws {
         let broker = try await TestBroker().start()
         try await TestClient(broker).create("t", partitions: 2, configs: Self.vip)

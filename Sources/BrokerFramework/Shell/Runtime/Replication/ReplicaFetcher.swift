@@ -304,19 +304,16 @@ final class ReplicaFetcher: Sendable {
             return next()
         }
         surroundings.threads.copying.run { [self] in
-            var fileMakerCount = 0
-            for answer in answers {
-                let makesFiles = !answer.needsStart && answer.partition.makesFiles(for: answer.records)
-                if makesFiles { fileMakerCount += 1 }
-                if makesFiles, fileMakerCount > Self.awaitedFileMakerCount { appendAside(answer) } else { take(answer) }
+            let makeFiles = answers.map { !$0.needsStart && $0.partition.makesFiles(for: $0.records) }
+            // Where many logs begin or roll, each waits for the others at their directory: the next request waits for none of them.
+            let areMany = makeFiles.count { $0 } > 32 || state.withLock { $0.cuttingByteCount > 0 }
+            for (answer, makesFiles) in zip(answers, makeFiles) {
+                if makesFiles, areMany { appendAside(answer) } else { take(answer) }
             }
             findStarts(answers.filter(\.needsStart))
             next()
         }
     }
-
-    /// So many logs of one answer may begin or roll while the next request waits.
-    private static let awaitedFileMakerCount = 32
 
     private func take(_ answer: Answer) {
         let (partition, asked) = (answer.partition, answer.asked)

@@ -23,6 +23,7 @@ struct ReleaseRound {
         var since: Int64
     }
 
+    private let number: Int
     private let flusher: Flusher
     private let intakeCount: Int
     private let led: [TopicID: [Partition]]
@@ -30,10 +31,16 @@ struct ReleaseRound {
     /// With their ends, so that no others get their identities.
     private var verdicts: [ObjectIdentifier: (ends: Ends, areFlushed: Bool)] = [:]
 
-    init(_ led: [Partition], intakeCount: Int, _ flusher: Flusher) {
-        self.intakeCount = intakeCount
+    init(number: Int, _ led: [Partition], intakeCount: Int, _ flusher: Flusher) {
+        (self.number, self.intakeCount, self.flusher) = (number, intakeCount, flusher)
         self.led = Dictionary(grouping: led, by: \.id)
-        self.flusher = flusher
+    }
+
+    /// Whether a router may begin to let go, though its intake has room. That takes some twenty fsyncs, and those of thousands would
+    /// leave others little of the disk: a round is for about 64, of one topic together, since they wait for the same partitions.
+    func isTurn(of source: TopicPartition) -> Bool {
+        let group = source.topic.hashValue &+ Int(source.partition / 64)
+        return (group &+ number).isMultiple(of: 1 + intakeCount / 64)
     }
 
     /// How many bytes an intake may keep, for repeated batches or a partition that is away: whoever leads it next reads all of them,

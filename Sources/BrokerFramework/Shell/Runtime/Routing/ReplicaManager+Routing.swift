@@ -191,7 +191,8 @@ extension ReplicaManager {
         guard !filled.isEmpty else { return [] }
         // First: what has arrived by then lies below the ends that the round finds.
         let positions = routers.map(\.position)
-        var round = ReleaseRound(led, intakeCount: routers.count, flusher)
+        let number = releaseCount.wrappingAdd(1, ordering: .relaxed).newValue
+        var round = ReleaseRound(number: number, led, intakeCount: routers.count, flusher)
         for (router, position) in zip(routers, positions) { router.release(below: position, in: &round) }
         // Only sealed segments can go, on followers too.
         for intake in filled where intake.log.logStartOffset > intake.log.activeBaseOffset {

@@ -66,7 +66,7 @@ extension Router {
             // The log may have been cut and filled anew by then.
             if isOver { throw PartitionError(.notLeaderOrFollower) }
             if let damage {
-                logger.error(
+                partitions?.logger.error(
                     "an intake is damaged; records there that had not reached their partitions are lost",
                     metadata: ["sentTo": "\(source)", "offset": "\(offset)", "reason": "\(damage)"])
             }

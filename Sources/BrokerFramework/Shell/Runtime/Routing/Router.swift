@@ -75,9 +75,6 @@ final class Router: Sendable {
     let topic: TopicID
     weak let partitions: ReplicaManager?
     private let lane: SideLane
-    private let timers: Timers
-    private let world: World
-    let logger: Logger
     /// The codec of the batch that came last.
     let lastCodec = Atomic<Int>(0)
     private let state = Mutex(State())
@@ -88,9 +85,6 @@ final class Router: Sendable {
         topic = source.id
         self.partitions = partitions
         self.lane = lane
-        timers = partitions.timers
-        world = partitions.world
-        logger = partitions.logger
     }
 
     // MARK: Asking
@@ -131,7 +125,7 @@ final class Router: Sendable {
             let waits = state.withLock { state in
                 guard error == nil, end > state.position ?? 0, !state.isBehind, !state.isOver else { return false }
                 state.waiting.add(
-                    below: end, byAll: true, deadline: world.monotonicMilliseconds + Self.patience, then: then)
+                    below: end, byAll: true, deadline: intake.world.monotonicMilliseconds + Self.patience, then: then)
                 return true
             }
             if !waits { then(error) }
@@ -235,7 +229,7 @@ final class Router: Sendable {
         guard let owner else { return false }
         partitions?.routerTurns.wait(for: owner) { [self] turn in
             // A partitioner may hang, or a broker.
-            _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak turn] in turn?.end() }
+            _ = partitions?.timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak turn] in turn?.end() }
             inTurn { if self.state.withLock({ exchange(&$0.isQueued, with: false) }) { self.run(in: turn) } }
         }
         return true
@@ -300,7 +294,7 @@ final class Router: Sendable {
     private func noteRest(at position: Offset) {
         guard partitions?.hasCompany == true, state.withLock({ $0.isRestUnknown }) else { return }
         let rest = RoutingDecision(offsets: position..<position, leaderEpoch: intake.leaderEpoch, partitions: [])
-        guard let end = try? intake.append(rest.batch(at: world.wallTime()), from: .router).end else { return }
+        guard let end = try? intake.append(rest.batch(at: intake.world.wallTime()), from: .router).end else { return }
         state.withLock { state in
             state.isRestUnknown = false
             // A client may have been faster.
@@ -339,7 +333,7 @@ final class Router: Sendable {
             leaderEpoch: intake.leaderEpoch,
             partitions: partitioner.partitions(
                 for: records.records, of: topic, in: partitions.metadata.image, sentTo: source.partition))
-        let written = try intake.append(decision.batch(at: world.wallTime()), from: .router)
+        let written = try intake.append(decision.batch(at: intake.world.wallTime()), from: .router)
         state.withLock { [written = Written(decision, end: written.end)] state in
             state.decisions.append(written)
             for batch in batches { state.backlog.byteCount -= Int64(batch.buffer.readableBytes) }
@@ -390,7 +384,7 @@ final class Router: Sendable {
             return state.decisions.count == 1 ? state.decisions[0] : nil
         }
         guard let written, partitions?.hasCompany == true, let rest = try? whole(written) else { return }
-        _ = try? intake.append(rest.batch(at: world.wallTime()), from: .router)
+        _ = try? intake.append(rest.batch(at: intake.world.wallTime()), from: .router)
     }
 
     /// The oldest decision is.
@@ -414,7 +408,7 @@ final class Router: Sendable {
         guard !isOver else { return }
         inTurn { self.noteServed() }
         if isNew, partitions?.metadata.image.topics[topic] != nil {
-            logger.warning(
+            partitions?.logger.warning(
                 "records wait to be brought to their partitions",
                 metadata: ["sentTo": "\(source)", "reason": "\(problem.message ?? "\(problem.code)")"])
         }
@@ -424,7 +418,7 @@ final class Router: Sendable {
     private func runSoon() { inTurn { self.run() } }
 
     private func runLater() {
-        _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in self?.runSoon() }
+        _ = partitions?.timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in self?.runSoon() }
     }
 
     // MARK: Reading the intake
@@ -471,24 +465,24 @@ final class Router: Sendable {
             if state.isRunning { state.backlog.room = room }
             return state.release
         }
-        let hasCompany = partitions?.hasCompany == true
+        let (hasCompany, isCrowded) = (partitions?.hasCompany == true, intake.log.byteCount >= room)
         if let release {
             let isDue =
-                world.monotonicMilliseconds - release.since >= Self.memory
+                intake.world.monotonicMilliseconds - release.since >= Self.memory
                 && intake.isAcknowledged(below: release.producersEnd)
-            guard round.flush(release.ends), isDue || !hasCompany || intake.log.byteCount >= room else { return }
+            guard round.flush(release.ends), isDue || !hasCompany || isCrowded else { return }
             // An intake that is offline says so to who sends.
             _ = try? intake.log.advanceLogStart(to: release.position)
             state.withLock { $0.release = nil }
         }
-        guard let position, position > intake.log.logStartOffset else { return }
+        guard let position, position > intake.log.logStartOffset, isCrowded || round.isTurn(of: source) else { return }
         // Alone, too: the cluster may grow.
         let producersEnd = try? intake.appendProducers()
         // A full disk has to get room all the same.
-        guard producersEnd != nil || !hasCompany || intake.log.byteCount >= room else { return }
+        guard producersEnd != nil || !hasCompany || isCrowded else { return }
         let next = ReleaseRound.Release(
             position: position, ends: round.ends(of: topic), producersEnd: producersEnd ?? 0,
-            since: world.monotonicMilliseconds)
+            since: intake.world.monotonicMilliseconds)
         state.withLock { if !$0.isOver { $0.release = next } }
         _ = round.flush(next.ends)
     }
