@@ -35,7 +35,7 @@ final class LoopTurns: Sendable {
     var isCrowded: Bool { busy.load(ordering: .relaxed) > 250_000_000 || isQueueing.load(ordering: .relaxed) }
 
     /// Whether it has not got to other things for so long that what cannot queue is to be given up.
-    var isOverrun: Bool { busy.load(ordering: .relaxed) > 500_000_000 }
+    var isOverrun: Bool { busy.load(ordering: .relaxed) > 300_000_000 }
 
     /// How long a client with many requests may have the event loop for itself, in nanoseconds.
     static let longest: Int64 = 2_000_000
