@@ -100,7 +100,7 @@ struct LoopTurnsTests {
         let port = try await server.listen(name: "TEST", host: "127.0.0.1", port: 0)
         var clients: [RawConnection] = []
         for number in 0...40 {
-            clients.append(try await RawConnection.open(port: port, from: number < 40 ? "127.0.0.1" : "127.0.0.2"))
+            clients.append(try await RawConnection.open(port: port, from: number > 0 ? "127.0.0.1" : "127.0.0.2"))
             try await clients[number].send(framed("hello"))
             _ = await clients[number].frame()
         }
@@ -110,8 +110,8 @@ struct LoopTurnsTests {
                 go.wait()
             }
         }
-        for client in clients.dropLast() { try await client.send(framed("\0\u{12}")) }
-        try await clients[40].send(framed("other"))
+        for client in clients.dropFirst() { try await client.send(framed("\0\u{12}")) }
+        try await clients[0].send(framed("other"))
         go.signal()
         let order = await handler.requests.first(82).suffix(41).map(\.text)
         #expect(try #require(order.firstIndex(of: "other")) < 20)
