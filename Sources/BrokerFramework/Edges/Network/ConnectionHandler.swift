@@ -324,7 +324,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     /// Other nodes ask for the versions to see whether this one still runs, and give it up when that takes seconds.
-    /// They ask once at a time.
+    /// They ask once at a time. Each that passes counts against its owner.
     private var mustQueue: Bool {
         guard let key = accumulator.nextKey else { return false }
         return key != APIKey.apiVersions.rawValue

@@ -91,6 +91,7 @@ package final class ReplicaManager: Sendable {
     /// What each owner has sent to a topic and is yet to be routed, as `Partition.route` estimates it: as a rule a few seconds of work.
     let unrouted = InFlightBudget(limit: 128 << 20)
     let (routerTurns, placingTurns) = (TurnsByName(), TurnsByName())
+    /// How many rounds of letting go of intakes there have been: routers take turns by it.
     let releaseCount = Atomic(0)
     /// As of the last round: strangers may ask.
     let isRoutingStalled = Atomic(false)

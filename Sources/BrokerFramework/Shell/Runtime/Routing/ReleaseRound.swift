@@ -36,7 +36,7 @@ struct ReleaseRound {
         self.led = Dictionary(grouping: led, by: \.id)
     }
 
-    /// Whether a router may begin to let go, though its intake has room. That takes some twenty fsyncs, and those of thousands would
+    /// Whether a router may begin to let go, though its intake has room. That takes many fsyncs, and those of thousands would
     /// leave others little of the disk: a round is for about 64, of one topic together, since they wait for the same partitions.
     func isTurn(of source: TopicPartition) -> Bool {
         let group = source.topic.hashValue &+ Int(source.partition / 64)

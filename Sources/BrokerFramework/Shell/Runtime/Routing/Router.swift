@@ -465,21 +465,21 @@ final class Router: Sendable {
             if state.isRunning { state.backlog.room = room }
             return state.release
         }
-        let (hasCompany, isCrowded) = (partitions?.hasCompany == true, intake.log.byteCount >= room)
+        let (hasCompany, lacksRoom) = (partitions?.hasCompany == true, intake.log.byteCount >= room)
         if let release {
             let isDue =
                 intake.world.monotonicMilliseconds - release.since >= Self.memory
                 && intake.isAcknowledged(below: release.producersEnd)
-            guard round.flush(release.ends), isDue || !hasCompany || isCrowded else { return }
+            guard round.flush(release.ends), isDue || !hasCompany || lacksRoom else { return }
             // An intake that is offline says so to who sends.
             _ = try? intake.log.advanceLogStart(to: release.position)
             state.withLock { $0.release = nil }
         }
-        guard let position, position > intake.log.logStartOffset, isCrowded || round.isTurn(of: source) else { return }
+        guard let position, position > intake.log.logStartOffset, lacksRoom || round.isTurn(of: source) else { return }
         // Alone, too: the cluster may grow.
         let producersEnd = try? intake.appendProducers()
         // A full disk has to get room all the same.
-        guard producersEnd != nil || !hasCompany || isCrowded else { return }
+        guard producersEnd != nil || !hasCompany || lacksRoom else { return }
         let next = ReleaseRound.Release(
             position: position, ends: round.ends(of: topic), producersEnd: producersEnd ?? 0,
             since: intake.world.monotonicMilliseconds)
