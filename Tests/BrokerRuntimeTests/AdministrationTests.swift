@@ -110,21 +110,28 @@ struct AdministrationTests {
 
     @Test func `clients leave a quarter of the connections to the listener of brokers`() throws {
         let listeners = "SSL://:9092,PLAINTEXT://:9094,CONTROLLER://:9093"
-        let config = try BrokerConfig(layers: [["listeners": listeners, "inter.broker.listener.name": "PLAINTEXT"]])
-        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 210)
-        let silent = try BrokerConfig(layers: [["listeners": "PLAINTEXT://:9094,SSL://:9092,CONTROLLER://:9093"]])
-        #expect(ConnectionMaximum(silent, openFileLimit: 1024).total == 210)
+        #expect(try connectionCount(["listeners": listeners, "inter.broker.listener.name": "PLAINTEXT"]) == 210)
+        #expect(try connectionCount(["listeners": "PLAINTEXT://:9094,SSL://:9092,CONTROLLER://:9093"]) == 210)
     }
 
     @Test func `connections leave half of the files that may be open to the logs`() throws {
-        let config = try BrokerConfig(layers: [[:]])
-        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 320)
-        let both = try BrokerConfig(layers: [["listeners": "PLAINTEXT://:9092,CONTROLLER://:9093"]])
-        let shares = [false, true].map { ConnectionMaximum(both, isOfControllers: $0, openFileLimit: 1024).total }
-        #expect(shares == [280, 40])
-        #expect(ConnectionMaximum(config, openFileLimit: 64).total == 32)
-        #expect(ConnectionMaximum(config, openFileLimit: .max).total == Int(Int32.max))
-        #expect(ConnectionMaximum(try BrokerConfig(layers: [["max.connections": "5"]]), openFileLimit: 1024).total == 5)
+        #expect(try connectionCount([:]) == 320)
+        let both = ["listeners": "PLAINTEXT://:9092,CONTROLLER://:9093"]
+        #expect(try [false, true].map { try connectionCount(both, isOfControllers: $0) } == [280, 40])
+        #expect(try connectionCount([:], files: 64) == 32)
+        #expect(try connectionCount([:], files: .max) == Int(Int32.max))
+        #expect(try connectionCount(["max.connections": "5"]) == 5)
+    }
+
+    @Test func `connections leave each network thread the three descriptors that it has`() throws {
+        #expect(try connectionCount(["num.network.threads": "65"]) == 320 - 3 * 64)
+    }
+
+    private func connectionCount(_ values: [String: String], isOfControllers: Bool = false, files: Int = 1030) throws
+        -> Int
+    {
+        let config = try BrokerConfig(layers: [values.merging(["num.network.threads": "1"]) { own, _ in own }])
+        return ConnectionMaximum(config, isOfControllers: isOfControllers, openFileLimit: files).total
     }
 
     @Test func `a broker's limit on connections changes while it runs, and is there after a restart`() async throws {

@@ -1,4 +1,6 @@
 """Certificates that a trusted authority has signed, and that are not good all the same."""
+import contextlib
+import socket
 import ssl
 import subprocess
 
@@ -7,6 +9,7 @@ import pytest
 from broker import until
 from certificates import openssl
 from messages import API_VERSIONS
+from test_hostile_leftovers import ticks
 from test_operations import Door
 from test_security_hostile import authority, secure, signed  # noqa: F401 — fixtures
 from wire import Closed, Connection
@@ -60,12 +63,89 @@ def test_a_certificate_that_breaks_its_own_policy_ends_no_broker(secure, authori
     assert is_served(broker, authority, signed(tmp_path, "alice", "basicConstraints=CA:FALSE", root))
 
 
-@pytest.mark.parametrize("size, is_taken", [(10_000, True), (20_000, False)])
+@pytest.mark.parametrize("size, is_taken", [(8_000, True), (14_000, False)])
 def test_a_chain_is_taken_only_up_to_a_size(secure, authority, tmp_path, size, is_taken):
     identity, filler = issued(authority, tmp_path, 2048, "sha256"), authority.certificate.read_text()
     identity.write_text(identity.read_text() + filler * (size // len(ssl.PEM_cert_to_DER_cert(filler))))
     broker = secure(ssl_client_auth="required")
-    assert {is_served(broker, authority, identity) for _ in range(450 if is_taken else 3)} == {is_taken}
+    assert {is_served(broker, authority, identity) for _ in range(700 if is_taken else 3)} == {is_taken}
+
+
+def der(tag, *parts):
+    body = b"".join(parts)
+    size = len(body).to_bytes(1 + (len(body) > 255), "big")
+    return bytes([tag]) + (size if len(body) < 128 else bytes([0x80 + len(size)]) + size) + body
+
+
+def forged(size, subject=der(0x30)):
+    """Nobody's certificate, whose issuer BoringSSL copies for each of its distribution points."""
+    oid = lambda text: der(6, bytes.fromhex(text))  # noqa: E731
+    extensions = [("551d0f", der(3, b"\7\x80")), ("551d1f", der(0x30, der(0x30, der(0xa0, der(0xa1))) * (size // 12)))]
+    algorithm = der(0x30, oid("2a8648ce3d040302"))
+    return der(0x30, der(
+        0x30, der(0xa0, der(2, b"\2")), der(2, b"\1"), algorithm,
+        der(0x30, der(0x31, der(0x30, oid("2a"), der(12))) * (size // 18)),
+        der(0x30, der(0x17, b"200101000000Z"), der(0x17, b"490101000000Z")), subject,
+        der(0x30, der(0x30, oid("2b6570")), der(3, bytes(33))),
+        der(0xa3, der(0x30, *(der(0x30, oid(name), der(4, value)) for name, value in extensions)))), algorithm, der(3, bytes(9)))
+
+
+def message(kind, body):
+    """Of a handshake of TLS 1.2, in a record of its own."""
+    return b"\x16\3\3" + (len(body) + 4).to_bytes(2, "big") + bytes([kind]) + len(body).to_bytes(3, "big") + body
+
+
+def showing(*chain):
+    listed = b"".join(len(each).to_bytes(3, "big") + each for each in chain)
+    return message(11, len(listed).to_bytes(3, "big") + listed)
+
+
+HELLO = message(1, b"\3\3" + bytes(33) + bytes.fromhex("0002c02b 0100 0016 000a000400020017 000b00020100 000d000400020403"))
+
+
+def stranger(broker, sending, host=2):
+    opened = socket.create_connection(("127.0.0.1", broker.ports["SSL"]), 60, (f"127.0.0.{host}", 0))
+    opened.sendall(sending)
+    return opened
+
+
+def ending(opened):
+    """All that it is told before it is disconnected."""
+    with opened, contextlib.suppress(ConnectionResetError):
+        return b"".join(iter(lambda: opened.recv(65536), b""))
+
+
+@pytest.mark.parametrize("size, hosts", [(5_500, [2] * 12), (11_000, range(2, 14))])
+@pytest.mark.parametrize("is_staged", [False, True])
+def test_forged_certificates_are_worked_on_once_and_not_for_each_connection(secure, authority, tmp_path, size, hosts, is_staged):
+    broker = secure(ssl_client_auth="required", num_network_threads=1)
+    whole = HELLO + showing(forged(size))
+    first, last = (whole[:-1], whole[-1:]) if is_staged else (b"", whole)
+    strangers = [stranger(broker, first, host) for host in hosts]
+    assert is_served(broker, authority, issued(authority, tmp_path, 2048, "sha256"))
+
+    def cost(some):
+        before = ticks(broker)
+        for each in some:
+            each.sendall(last)
+        for each in some:
+            ending(each)
+        return ticks(broker) - before
+
+    assert cost(strangers[:1]) > cost(strangers[1:])
+    assert is_served(broker, authority, issued(authority, tmp_path, 2048, "sha256"))
+
+
+def test_who_falls_silent_behind_a_forged_certificate_keeps_its_memory_only_for_a_moment(secure, authority, tmp_path):
+    root = signed(tmp_path, "root", "basicConstraints=CA:TRUE")
+    middle = signed(tmp_path, "middle", "basicConstraints=CA:TRUE", root)
+    signed(tmp_path, "alice", "basicConstraints=CA:FALSE", middle)
+    own, issuer = (ssl.PEM_cert_to_DER_cert((tmp_path / f"{name}.csr").read_text()) for name in ("alice", "middle"))
+    broker = secure(ssl_truststore_location=root, ssl_client_auth="required")
+    name = der(0x30, der(0x31, der(0x30, der(6, b"U\4\3"), der(12, b"middle"))))
+    opened = stranger(broker, HELLO + showing(own, forged(1_000, name), issuer))
+    opened.settimeout(40)
+    assert ending(opened).endswith(b"\x0e\0\0\0"), "the chain is refused, and tells nothing"
 
 
 def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authority, tmp_path):

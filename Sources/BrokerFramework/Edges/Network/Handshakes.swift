@@ -6,16 +6,16 @@ internal import Synchronization
 
 /// Keeps the TLS handshakes of strangers from costing those who are being served.
 ///
-/// Each takes a millisecond for its signature, and many may come at once: those of an event loop take turns. A certificate is parsed
-/// before it is judged, which can take twenty times its bytes and a time that grows with their square: their size is bounded, and
-/// one that was costly ends, and leaves its host only small ones for a while.
+/// Each takes a millisecond for its signature, and many may come at once: those of an event loop take turns. Certificates are parsed
+/// before they are judged, with time and memory that grow with the square of their bytes, and SwiftNIO shows them to nobody before
+/// that: so their size is bounded, and one that was costly ends, and others like it wait for a hundred times as long.
 package final class Handshakes: Sendable {
     private let turns = Mutex<[ObjectIdentifier: LoopTurns]>([:])
-    /// An ordinary handshake has no more bytes; others may have so many beyond them, while the budget lasts.
-    private static let (smallByteCount, extraByteCount) = (6 << 10, 10 << 10)
+    /// A hello has no more bytes, and an ordinary handshake; others may have as many again, while the budget lasts.
+    private static let (helloByteCount, smallByteCount) = (2 << 10, 6 << 10)
     private let budget = InFlightBudget(limit: 4 << 20)
-    /// Until when hosts have no large handshakes.
-    private let costly = Mutex<[String: NIODeadline]>([:])
+    /// Until when hosts get no further than a hello; and, without a name, all no further than an ordinary handshake.
+    private let rests = Mutex<[String: NIODeadline]>([:])
 
     package init() {}
 
@@ -33,18 +33,8 @@ package final class Handshakes: Sendable {
         try channel.pipeline.syncOperations.addHandler(Completion(gate))
     }
 
-    private func noteCostly(_ host: String, at now: NIODeadline) {
-        costly.withLock { costly in
-            costly = costly.filter { $0.value > now }
-            costly[host] = now + .seconds(3)
-        }
-    }
-
-    /// Answers how many bytes more a handshake may have, which are to be released.
-    private func takeExtra(for host: String, at now: NIODeadline) -> Int {
-        guard !budget.isExhausted, costly.withLock({ $0[host] }) ?? now <= now else { return 0 }
-        budget.take(Self.extraByteCount)
-        return Self.extraByteCount
+    private func rest(_ party: String, from now: NIODeadline, for time: TimeAmount) {
+        rests.withLock { $0 = $0.filter { $0.value > now }.merging([party: now + time], uniquingKeysWith: max) }
     }
 
     /// Stands before the encryption.
@@ -78,10 +68,11 @@ package final class Handshakes: Sendable {
             if waiting.count == 1 { awaitTurn(context) }
         }
 
-        private func awaitTurn(_ context: ChannelHandlerContext) {
+        private func awaitTurn(_ context: ChannelHandlerContext, goesOn: Bool = false) {
             let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
             let turn: @Sendable () -> Void = { bound.value.gate.goOn(bound.value.context) }
-            if isOver { turns.enqueue(of: host, turn) } else { turns.wait(of: host, turn) }
+            if isOver { return turns.enqueue(of: host, turn) }
+            if goesOn { context.eventLoop.execute(turn) } else { turns.wait(of: host, turn) }
         }
 
         /// What holds no request, such as new keys again and again, takes its time, too.
@@ -109,10 +100,11 @@ package final class Handshakes: Sendable {
             context.fireChannelInactive()
         }
 
-        /// Turns go by time, since a byte of new keys takes two hundred times as long as one of records.
+        /// Turns go by time, since a byte of new keys takes two hundred times as long as one of records. What comes in one piece
+        /// with a hello is worked on later, where `pass` does not time it.
         private func nextPiece() -> ByteBuffer? {
             guard let count = waiting.first?.readableBytes else { return nil }
-            let most = isOver ? 4 << 10 : 64 << 10
+            let most = isOver ? 4 << 10 : 512
             return count > most ? waiting[0].readSlice(length: most) : waiting.removeFirst()
         }
 
@@ -132,21 +124,33 @@ package final class Handshakes: Sendable {
             while context.eventLoop.now < end, context.channel.isActive, isOver, let piece = nextPiece() {
                 decrypt(piece, context)
             }
-            if waiting.isEmpty { context.fireChannelReadComplete() } else { awaitTurn(context) }
+            if waiting.isEmpty { context.fireChannelReadComplete() } else { awaitTurn(context, goesOn: true) }
         }
 
         /// Hands on as much as the handshake may have; false if that is nothing, or was too costly.
         private func pass(_ bytes: inout ByteBuffer, _ context: ChannelHandlerContext) -> Bool {
-            let small = Handshakes.smallByteCount
-            if passedByteCount == small { takenByteCount = all.takeExtra(for: host, at: context.eventLoop.now) }
+            let (small, loop) = (Handshakes.smallByteCount, context.eventLoop)
+            if passedByteCount == small, !all.budget.isExhausted {
+                takenByteCount = small
+                all.budget.take(small)
+            }
             let count = min(small + takenByteCount - passedByteCount, bytes.readableBytes)
             guard count > 0, let piece = bytes.readSlice(length: count) else { return false }
             passedByteCount += count
+            // A hello takes as long as the server's own key and authorities make it, and is not refused for that.
+            let (isHello, party) = (passedByteCount <= Handshakes.helloByteCount, passedByteCount > small ? "" : host)
+            guard isHello || all.rests.withLock({ $0[party] }) ?? .distantPast <= loop.now else { return false }
             let begun = Machine.threadMilliseconds
             context.fireChannelRead(NIOAny(piece))
-            guard passedByteCount > small, Machine.threadMilliseconds - begun > 50 else { return true }
-            all.noteCostly(host, at: context.eventLoop.now)
-            return false
+            let took = Int64(Machine.threadMilliseconds - begun)
+            // Each millisecond can leave 100 KB behind, so what is missing has to come the sooner.
+            if took > 1, !isOver {
+                loop.assumeIsolated().scheduleTask(in: .milliseconds(40_000 / min(took, 20))) { [weak context] in
+                    if (context?.handler as? Gate)?.isOver == false { context?.close(promise: nil) }
+                }
+            }
+            if took > 50, !isHello { all.rest(party, from: loop.now, for: .milliseconds(100 * took)) }
+            return took <= 50 || isHello
         }
     }
 

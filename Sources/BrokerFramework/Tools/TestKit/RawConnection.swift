@@ -80,8 +80,7 @@ package final class RawConnection {
         }
 
         func channelActive(context: ChannelHandlerContext) {
-            guard first.readableBytes > 0 else { return }
-            context.writeAndFlush(NIOAny(first), promise: nil)
+            if first.readableBytes > 0 { context.writeAndFlush(NIOAny(first), promise: nil) }
         }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -33,7 +33,6 @@ public final class VirtualClock: Sendable {
     private let state = Mutex(State())
     /// One advance at a time.
     private let turns = TurnsByName()
-
     private let late: any EventLoopGroup
 
     /// - Parameter late: does what is due when it is asked for.
@@ -89,8 +88,7 @@ public final class VirtualClock: Sendable {
             guard let entry = state.entries[id] else { return nil }
             state.nanoseconds = max(state.nanoseconds, entry.deadline)
             if let interval = entry.interval {
-                state.entries[id]?.deadline =
-                    state.nanoseconds + max(interval, length / Self.maximumRepetitionCount)
+                state.entries[id]?.deadline = state.nanoseconds + max(interval, length / Self.maximumRepetitionCount)
             } else {
                 state.entries[id] = nil
             }

@@ -37,12 +37,8 @@ extension MetadataResponse: FailableAnswer {
     func names(_ matching: TopicMatch) -> Bool { topics.contains { matching($0.name ?? "", $0.topicID) } }
 
     mutating func fail(with error: ErrorCode, _ matching: TopicMatch?) -> Bool {
-        var failed = false
-        for index in topics.indices where matching?(topics[index].name ?? "", topics[index].topicID) ?? true {
-            failed = true
-            topics[index].errorCode = error
-            topics[index].partitions = []
-        }
-        return failed
+        let failing = topics.indices.filter { matching?(topics[$0].name ?? "", topics[$0].topicID) ?? true }
+        for index in failing { (topics[index].errorCode, topics[index].partitions) = (error, []) }
+        return !failing.isEmpty
     }
 }

@@ -27,12 +27,13 @@ extension NetworkConfig {
 }
 
 extension ConnectionMaximum {
-    /// Connections leave half of the files that may be open to the logs, which count on that, and some to HTTP and the rest.
+    /// Connections leave half of the files that may be open to the logs, which count on that, and some to threads and HTTP.
     ///
     /// - Parameter isOfControllers: whether it is for the controller's listeners, which have an eighth where there are others.
     package init(_ config: BrokerConfig, isOfControllers: Bool = false, openFileLimit: Int = Machine.openFileLimit) {
         let names = config.listenerNames.filter { !config.controllerListeners.contains($0) }
-        var room = openFileLimit == 0 ? Int.max : max(32, openFileLimit / 2 - 192)
+        let rest = 192 + 3 * BrokerThreads.networkCount(config)
+        var room = openFileLimit == 0 ? Int.max : max(32, openFileLimit / 2 - rest)
         if !names.isEmpty, names.count < config.listenerNames.count {
             room = isOfControllers ? max(16, room / 8) : room - room / 8
         }

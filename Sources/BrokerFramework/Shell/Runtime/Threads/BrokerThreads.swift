@@ -49,9 +49,7 @@ struct BrokerThreads: Sendable {
 
     init(_ config: BrokerConfig, _ security: NodeSecurity, _ hooks: BrokerHooks, _ world: World) {
         self.security = security
-        let count = config.text("num.network.threads").flatMap { Int($0) } ?? max(1, System.coreCount)
-        network =
-            hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Self.maximumCount))
+        network = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: Self.networkCount(config))
         controller = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         controlPlane = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds, until: end)
@@ -69,6 +67,10 @@ struct BrokerThreads: Sendable {
 
     /// Of a kind, whatever the configuration says: the system has only so many, and a broker that does not get one ends.
     private static let maximumCount = 1_000
+
+    static func networkCount(_ config: BrokerConfig) -> Int {
+        min(config.text("num.network.threads").flatMap { Int($0) } ?? max(1, System.coreCount), maximumCount)
+    }
 
     static func workerCount(_ config: BrokerConfig) -> Int {
         min(max(1, config.int("background.threads")), maximumCount)
