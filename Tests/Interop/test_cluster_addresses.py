@@ -11,6 +11,7 @@ import socket
 import socketserver
 import struct
 import subprocess
+import sys
 import threading
 import time
 
@@ -331,6 +332,38 @@ def test_listeners_have_ipv6_where_only_the_loopback_has(executable, network, ho
     try:
         for port in (broker.start().port, 9644):
             subprocess.run(["nsenter", "-n", "-t", str(broker.process.pid), "bash", "-c", f": </dev/tcp/::1/{port}"], check=True)
+    finally:
+        broker.discard()
+
+
+def test_a_stranger_who_fills_a_listener_does_not_keep_its_neighbours_in_an_ipv6_subnet_out(executable, network):
+    broker = Broker(executable, overrides={
+        "listeners": "PLAINTEXT://:9092,SASL_PLAINTEXT://[::1]:9094", "max.connections": "40", "sasl.enabled.mechanisms": "PLAIN",
+        "sasl.jaas.config": 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="alice";'})
+    broker.prefix = network
+    script = """
+import socket, subprocess
+for host in ("fd00::12", "fd00::22", "fd00::32"):
+    subprocess.run(["ip", "address", "add", host, "dev", "lo", "nodad"], check=True)
+def dial(host):
+    return socket.create_connection(("::1", 9094), 15, (host, 0))
+def is_answered(opened):
+    try:
+        opened.sendall(bytes.fromhex("0000000a 0012 0000 00000001 ffff"))
+        return bool(opened.recv(65536))
+    except ConnectionError:
+        return False
+crowd = []
+while is_answered(opened := dial("fd00::12")):
+    crowd.append(opened)
+neighbour = dial("fd00::22")
+for _ in range(10):
+    crowd.append(dial("fd00::32"))
+    assert is_answered(crowd[-1])
+assert is_answered(neighbour)
+"""
+    try:
+        subprocess.run(["nsenter", "-n", "-t", str(broker.start().process.pid), sys.executable, "-c", script], check=True)
     finally:
         broker.discard()
 

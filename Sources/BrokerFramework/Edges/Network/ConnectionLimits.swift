@@ -119,7 +119,7 @@ package final class InFlightBudget: Sendable {
 final class ConnectionCounts: Sendable {
     /// Connections by whose they are.
     private struct Holders {
-        private(set) var all: [String: (since: Int, channels: [ObjectIdentifier: any Channel])] = [:]
+        private(set) var all: [String: (since: Int, channels: [ObjectIdentifier: (Int, any Channel)])] = [:]
         private(set) var names: [ObjectIdentifier: String] = [:]
         private var addedCount = 0
 
@@ -133,7 +133,7 @@ final class ConnectionCounts: Sendable {
 
         mutating func add(_ channel: any Channel, of name: String) {
             addedCount += 1
-            all[name, default: (addedCount, [:])].channels[ObjectIdentifier(channel)] = channel
+            all[name, default: (addedCount, [:])].channels[ObjectIdentifier(channel)] = (addedCount, channel)
             names[ObjectIdentifier(channel)] = name
         }
 
@@ -141,12 +141,12 @@ final class ConnectionCounts: Sendable {
         mutating func remove(_ key: ObjectIdentifier) -> (any Channel)? {
             guard let name = names.removeValue(forKey: key) else { return nil }
             defer { if all[name]?.channels.isEmpty == true { all[name] = nil } }
-            return all[name]?.channels.removeValue(forKey: key)
+            return all[name]?.channels.removeValue(forKey: key)?.1
         }
 
         mutating func evict(oneOf name: String) {
-            guard let key = all[name]?.channels.keys.first, let channel = remove(key) else { return }
-            channel.eventLoop.execute { channel.closeAbruptly() }
+            let oldest = all[name]?.channels.min { $0.value.0 < $1.value.0 }
+            if let oldest, let channel = remove(oldest.key) { channel.eventLoop.execute { channel.closeAbruptly() } }
         }
     }
 
@@ -191,10 +191,9 @@ final class ConnectionCounts: Sendable {
             let closingCount = counts.all.count - counts.strangers.names.count - counts.served.names.count
             guard counts.byHost[origin, default: 0] < counts.maximum.of(host) else { return false }
             if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
-                guard closingCount < 32 else { return false }
-                guard let most = counts.strangers.greatest, most.count > counts.strangers.count(of: stranger) else {
-                    return false
-                }
+                // What its neighbours in an IPv6 subnet have does not keep it out.
+                let own = min(counts.strangers.count(of: stranger), counts.byHost[origin, default: 0])
+                guard closingCount < 32, let most = counts.strangers.greatest, most.count > own else { return false }
                 // Each of these is its host's only one, and among so few would be pushed out before it has logged in.
                 if most.count == 1, counts.strangers.names.count < total / 4, let hoarder = counts.hoarder(of: total) {
                     counts.served.evict(oneOf: hoarder)
