@@ -13,7 +13,15 @@ struct ScramCredentialTests {
         let request = AlterUserScramCredentialsRequest(upsertions: [
             .init(name: "a", mechanism: 1, iterations: 4096, salt: bytes, saltedPassword: bytes)
         ])
-        #expect(try Cluster().controller.alterScramCredentials(request).reply.results.map(\.errorCode) == [code])
+        let decision = try Cluster().controller.decide(request, for: .broker, using: SeededChance(seed: 1))
+        #expect(decision.reply.results.map(\.errorCode) == [code])
+    }
+
+    @Test(arguments: [(10_000, nil), (10_001, ErrorCode.policyViolation)])
+    func `too many changes are not taken to the controller`(count: Int, code: ErrorCode?) {
+        let request = AlterUserScramCredentialsRequest(
+            deletions: (0..<count).map { .init(name: "\($0)", mechanism: 1) })
+        #expect(request.excess?.code == code)
     }
 
     @Test(arguments: [("e\u{301}", ErrorCode.none), ("\u{E9}", .unacceptableCredential)])
@@ -23,7 +31,7 @@ struct ScramCredentialTests {
         var cluster = try Cluster()
         try cluster.commit([.userScramCredential(.init(name: user, mechanism: 1, iterations: 4096))])
         let request = AlterUserScramCredentialsRequest(deletions: [.init(name: "e\u{301}", mechanism: 1)])
-        let response = try cluster.decide { controller, _ in controller.alterScramCredentials(request) }
+        let response = try cluster.decide { $0.decide(request, for: .broker, using: $1) }
         #expect(response.results.map(\.errorCode) == [code])
         #expect(cluster.controller.image.scram.names.isEmpty == (code == .none))
     }

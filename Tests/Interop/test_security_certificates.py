@@ -2,6 +2,7 @@
 import contextlib
 import socket
 import ssl
+import struct
 import subprocess
 
 import pytest
@@ -146,6 +147,24 @@ def test_who_falls_silent_behind_a_forged_certificate_keeps_its_memory_only_for_
     opened = stranger(broker, HELLO + showing(own, forged(1_000, name), issuer))
     opened.settimeout(40)
     assert ending(opened).endswith(b"\x0e\0\0\0"), "the chain is refused, and tells nothing"
+
+
+def test_what_strangers_have_sent_who_left_before_their_turn_is_not_kept(secure, authority):
+    broker = secure(ssl_keystore_location=authority.issue("slow", "/CN=localhost", rsa_bits=4096), num_network_threads=1,
+                    socket_listen_backlog_size=2000)
+    hello = HELLO.replace(bytes.fromhex("0002c02b"), bytes.fromhex("0002c02f")).replace(b"\0\2\4\3", b"\0\2\4\1")
+    with contextlib.ExitStack() as waiting, broker.connect() as wire:
+        last = [waiting.enter_context(stranger(broker, hello)) for _ in range(600)][-1]
+        for _ in range(20):
+            leaving = [stranger(broker, bytes(100_000)) for _ in range(200)]
+            # Until it has read them.
+            for _ in range(6):
+                wire.call(API_VERSIONS, 0)
+            for each in leaving:
+                each.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                each.close()
+        assert last.recv(1) == b"\x16"
+        assert broker.peak_rss() < 150 << 20
 
 
 def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authority, tmp_path):

@@ -5,25 +5,7 @@ package import BrokerWire
 internal import NIOCore
 
 extension Controller {
-    /// Decides an AlterUserScramCredentials request, user by user: all of a user's changes or none (KIP-554).
-    package func alterScramCredentials(
-        _ request: AlterUserScramCredentialsRequest
-    ) -> Decision<AlterUserScramCredentialsResponse> {
-        var decision = Decision(reply: AlterUserScramCredentialsResponse())
-        let deletions = Dictionary(grouping: request.deletions, by: \.name)
-        let upsertions = Dictionary(grouping: request.upsertions, by: \.name)
-        for user in request.users.sorted(byName: \.self) {
-            do throws(KafkaError) {
-                decision.records += try change(user, deletions[user] ?? [], upsertions[user] ?? [])
-                decision.reply.results.append(.init(user: user, errorMessage: nil))
-            } catch {
-                decision.reply.results.append(.init(user: user, errorCode: error.code, errorMessage: error.message))
-            }
-        }
-        return decision
-    }
-
-    private func change(
+    fileprivate func change(
         _ user: String, _ deletions: [AlterUserScramCredentialsRequest.ScramCredentialDeletion],
         _ upsertions: [AlterUserScramCredentialsRequest.ScramCredentialUpsertion]
     ) throws(KafkaError) -> [MetadataRecord] {
@@ -94,8 +76,25 @@ extension AlterUserScramCredentialsRequest: ClusterAlteration {
 
     package func subjects(in image: MetadataImage) -> [String] { users.map { "user \($0.excerpt)" } }
 
+    package var excess: KafkaError? {
+        guard deletions.count + upsertions.count > 10_000 else { return nil }
+        return KafkaError(.policyViolation, "One request can change 10,000 credentials at most.")
+    }
+
+    /// Decides user by user: all of a user's changes or none (KIP-554).
     package func alter(_ input: inout DecisionInput) -> Decision<Response> {
-        input.controller.alterScramCredentials(self)
+        var decision = Decision(reply: AlterUserScramCredentialsResponse())
+        let deleted = Dictionary(grouping: deletions, by: \.name)
+        let upserted = Dictionary(grouping: upsertions, by: \.name)
+        for user in users.sorted(byName: \.self) {
+            do throws(KafkaError) {
+                decision.records += try input.controller.change(user, deleted[user] ?? [], upserted[user] ?? [])
+                decision.reply.results.append(.init(user: user, errorMessage: nil))
+            } catch {
+                decision.reply.results.append(.init(user: user, errorCode: error.code, errorMessage: error.message))
+            }
+        }
+        return decision
     }
 
     package func response(to error: KafkaError, version: Int16) -> AlterUserScramCredentialsResponse {

@@ -62,15 +62,18 @@ package final class Handshakes: Sendable {
             if isOver, waiting.isEmpty, !turns.isCrowded || bytes.readableBytes <= 1024 && turns.letsPass(host) {
                 return decrypt(bytes, context)
             }
-            // A listener that reads by itself would go on doing so.
-            guard waiting.count < 32 else { return context.close(promise: nil) }
+            // A listener that reads by itself would go on doing so. No other limit counts the turns of those who have left.
+            let mayWait = waiting.count < 32 && (isOver || all.budget.credit(of: host) < 20_000)
+            guard mayWait else { return context.close(promise: nil) }
             waiting.append(bytes)
             if waiting.count == 1 { awaitTurn(context) }
         }
 
         private func awaitTurn(_ context: ChannelHandlerContext, goesOn: Bool = false) {
-            let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
-            let turn: @Sendable () -> Void = { bound.value.gate.goOn(bound.value.context) }
+            let work = { [weak self, weak context] in if let context { self?.goOn(context) } }
+            let place = InFlightBudget.Credit(1, of: host, in: all.budget)
+            let bound = NIOLoopBound((work: work, place: place), eventLoop: context.eventLoop)
+            let turn: @Sendable () -> Void = { bound.value.work() }
             if isOver { return turns.enqueue(of: host, turn) }
             if goesOn { context.eventLoop.execute(turn) } else { turns.wait(of: host, turn) }
         }
@@ -112,10 +115,8 @@ package final class Handshakes: Sendable {
             guard context.channel.isActive, var bytes = nextPiece() else { return }
             while !isOver, bytes.readableBytes > 0 {
                 guard pass(&bytes, context) else {
-                    context.fireErrorCaught(
-                        PluginError.reject(
-                            "the client's certificates are too large or too costly, or too many large ones are under way"
-                        ))
+                    let reason = "the client's certificates are too large or too costly, or others' have been just now"
+                    context.fireErrorCaught(PluginError.reject(reason))
                     return context.close(promise: nil)
                 }
             }
