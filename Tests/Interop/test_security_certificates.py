@@ -149,6 +149,23 @@ def test_who_falls_silent_behind_a_forged_certificate_keeps_its_memory_only_for_
     assert ending(opened).endswith(b"\x0e\0\0\0"), "the chain is refused, and tells nothing"
 
 
+def test_who_is_served_waits_for_few_forged_certificates_that_are_just_cheap_enough(secure, authority):
+    broker = secure(ssl_client_auth="required", num_network_threads=1)
+    filler = [ssl.PEM_cert_to_DER_cert(authority.certificate.read_text())] * 20
+    strangers = [stranger(broker, HELLO) for _ in range(100)]
+    with broker.connect() as wire:
+        assert all(each.recv(1) for each in strangers)
+        times = [ticks(broker)]
+        for each in strangers:
+            each.sendall(showing(forged(1_800), *filler))
+        for each in strangers:
+            wire.call(API_VERSIONS, 0)
+            times.append(ticks(broker))
+        for each in strangers:
+            ending(each)
+    assert max(after - before for before, after in zip(times, times[1:])) < 5 + (ticks(broker) - times[0]) / 8
+
+
 def test_what_strangers_have_sent_who_left_before_their_turn_is_not_kept(secure, authority):
     broker = secure(ssl_keystore_location=authority.issue("slow", "/CN=localhost", rsa_bits=4096), num_network_threads=1,
                     socket_listen_backlog_size=2000)

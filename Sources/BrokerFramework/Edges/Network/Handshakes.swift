@@ -33,21 +33,19 @@ package final class Handshakes: Sendable {
         try channel.pipeline.syncOperations.addHandler(Completion(gate))
     }
 
-    private func rest(_ party: String, from now: NIODeadline, for time: TimeAmount) {
-        rests.withLock { $0 = $0.filter { $0.value > now }.merging([party: now + time], uniquingKeysWith: max) }
-    }
-
     /// Stands before the encryption.
-    private final class Gate: ChannelInboundHandler {
+    private final class Gate: ChannelDuplexHandler {
         typealias InboundIn = ByteBuffer
+        typealias OutboundIn = ByteBuffer
 
         /// Whether the client has agreed; from then on it waits only where the loop is crowded.
-        var isOver = false { didSet { all.budget.release(exchange(&takenByteCount, with: 0)) } }
+        var isOver = false { didSet { takenByteCount = 0 } }
+        private var isAnswered = false
         private let all: Handshakes
         private let turns: LoopTurns
         private let host: String
         private var waiting: [ByteBuffer] = []
-        private var takenByteCount = 0
+        private var takenByteCount = 0 { didSet { all.budget.take(takenByteCount - oldValue) } }
         private var passedByteCount = 0
 
         init(_ all: Handshakes, _ turns: LoopTurns, host: String) {
@@ -69,13 +67,17 @@ package final class Handshakes: Sendable {
             if waiting.count == 1 { awaitTurn(context) }
         }
 
-        private func awaitTurn(_ context: ChannelHandlerContext, goesOn: Bool = false) {
+        func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+            isAnswered = true
+            context.write(data, promise: promise)
+        }
+
+        private func awaitTurn(_ context: ChannelHandlerContext) {
             let work = { [weak self, weak context] in if let context { self?.goOn(context) } }
             let place = InFlightBudget.Credit(1, of: host, in: all.budget)
             let bound = NIOLoopBound((work: work, place: place), eventLoop: context.eventLoop)
             let turn: @Sendable () -> Void = { bound.value.work() }
-            if isOver { return turns.enqueue(of: host, turn) }
-            if goesOn { context.eventLoop.execute(turn) } else { turns.wait(of: host, turn) }
+            if isOver { turns.enqueue(of: host, turn) } else { turns.wait(of: host, turn) }
         }
 
         /// What holds no request, such as new keys again and again, takes its time, too.
@@ -107,7 +109,7 @@ package final class Handshakes: Sendable {
         /// with a hello is worked on later, where `pass` does not time it.
         private func nextPiece() -> ByteBuffer? {
             guard let count = waiting.first?.readableBytes else { return nil }
-            let most = isOver ? 4 << 10 : 512
+            let most = isOver ? 4 << 10 : isAnswered ? 64 << 10 : 1 << 10
             return count > most ? waiting[0].readSlice(length: most) : waiting.removeFirst()
         }
 
@@ -125,16 +127,13 @@ package final class Handshakes: Sendable {
             while context.eventLoop.now < end, context.channel.isActive, isOver, let piece = nextPiece() {
                 decrypt(piece, context)
             }
-            if waiting.isEmpty { context.fireChannelReadComplete() } else { awaitTurn(context, goesOn: true) }
+            if waiting.isEmpty { context.fireChannelReadComplete() } else { awaitTurn(context) }
         }
 
         /// Hands on as much as the handshake may have; false if that is nothing, or was too costly.
         private func pass(_ bytes: inout ByteBuffer, _ context: ChannelHandlerContext) -> Bool {
             let (small, loop) = (Handshakes.smallByteCount, context.eventLoop)
-            if passedByteCount == small, !all.budget.isExhausted {
-                takenByteCount = small
-                all.budget.take(small)
-            }
+            if passedByteCount == small, !all.budget.isExhausted { takenByteCount = small }
             let count = min(small + takenByteCount - passedByteCount, bytes.readableBytes)
             guard count > 0, let piece = bytes.readSlice(length: count) else { return false }
             passedByteCount += count
@@ -150,8 +149,10 @@ package final class Handshakes: Sendable {
                     if (context?.handler as? Gate)?.isOver == false { context?.close(promise: nil) }
                 }
             }
-            if took > 50, !isHello { all.rest(party, from: loop.now, for: .milliseconds(100 * took)) }
-            return took <= 50 || isHello
+            if took <= 50 || isHello { return true }
+            let (now, end) = (loop.now, loop.now + .milliseconds(100 * took))
+            all.rests.withLock { $0 = $0.filter { $0.value > now }.merging([party: end], uniquingKeysWith: max) }
+            return false
         }
     }
 

@@ -12,11 +12,11 @@ struct InitProducerIdHandler: APIHandler {
     let coordinator: TransactionCoordinator
 
     func actions(for request: InitProducerIdRequest) -> [AuthorizableAction] {
-        if let id = request.transactionalID { return [.transaction(.write, id)] }
-        return [.cluster(.idempotentWrite)]
+        [request.transactionalID.map { .transaction(.write, $0) } ?? .cluster(.idempotentWrite)]
     }
 
-    func isQuick(_ request: InitProducerIdRequest) -> Bool { true }
+    /// Whether somebody may write to any topic at all can take a walk through all ACLs.
+    func isQuick(_ request: InitProducerIdRequest) -> Bool { request.transactionalID != nil }
 
     func handle(_ request: InitProducerIdRequest, _ call: Call<InitProducerIdRequest>) {
         if let refusal = refusal(of: request, call) { return call.respond(.failure(refusal)) }
