@@ -188,12 +188,12 @@ final class ConnectionCounts: Sendable {
             let total = counts.maximum.total(on: listener)
             let origin = Origin(host: host, isReserved: counts.maximum.reserved?.listener == listener)
             // Those that were evicted count until they are closed.
-            let closingCount = counts.all.count - counts.strangers.names.count - counts.served.names.count
+            let closing = counts.all.count - counts.strangers.names.count - counts.served.names.count
             guard counts.byHost[origin, default: 0] < counts.maximum.of(host) else { return false }
             if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
-                // What its neighbours in an IPv6 subnet have does not keep it out.
-                let own = min(counts.strangers.count(of: stranger), counts.byHost[origin, default: 0])
-                guard closingCount < 32, let most = counts.strangers.greatest, most.count > own else { return false }
+                // What its neighbours in an IPv6 subnet have does not keep it out, while few are being closed.
+                let own = min(counts.strangers.count(of: stranger), closing < 16 ? counts.byHost[origin] ?? 0 : .max)
+                guard closing < 32, let most = counts.strangers.greatest, most.count > own else { return false }
                 // Each of these is its host's only one, and among so few would be pushed out before it has logged in.
                 if most.count == 1, counts.strangers.names.count < total / 4, let hoarder = counts.hoarder(of: total) {
                     counts.served.evict(oneOf: hoarder)

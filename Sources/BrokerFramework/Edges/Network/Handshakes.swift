@@ -8,7 +8,7 @@ internal import Synchronization
 ///
 /// Each takes a millisecond for its signature, and many may come at once: those of an event loop take turns. Certificates are parsed
 /// before they are judged, with time and memory that grow with the square of their bytes, and SwiftNIO shows them to nobody before
-/// that: so their size is bounded, and one that was costly ends, and others like it wait for a hundred times as long.
+/// that: so their size is bounded, and one that was costly ends, and others like it wait a hundred times its excess.
 package final class Handshakes: Sendable {
     private let turns = Mutex<[ObjectIdentifier: LoopTurns]>([:])
     /// A hello has no more bytes, and an ordinary handshake; others may have as many again, while the budget lasts.
@@ -150,7 +150,7 @@ package final class Handshakes: Sendable {
                 }
             }
             if took <= 50 || isHello { return true }
-            let (now, end) = (loop.now, loop.now + .milliseconds(100 * took))
+            let (now, end) = (loop.now, loop.now + .milliseconds(100 * (took - 50)))
             all.rests.withLock { $0 = $0.filter { $0.value > now }.merging([party: end], uniquingKeysWith: max) }
             return false
         }
