@@ -8,13 +8,13 @@ internal import Synchronization
 ///
 /// Each takes a millisecond for its signature, and many may come at once: those of an event loop take turns. Certificates are parsed
 /// before they are judged, with time and memory that grow with the square of their bytes, and SwiftNIO shows them to nobody before
-/// that: so their size is bounded, and one that was costly ends, and others like it wait a hundred times its excess.
+/// that: so their size is bounded, and one that was costly ends, and others like it are refused for a while.
 package final class Handshakes: Sendable {
     private let turns = Mutex<[ObjectIdentifier: LoopTurns]>([:])
-    /// A hello has no more bytes, and an ordinary handshake; others may have as many again, while the budget lasts.
+    /// The most bytes of a hello, and of an ordinary handshake. A large one has twice the latter, while the budget lasts.
     private static let (helloByteCount, smallByteCount) = (2 << 10, 6 << 10)
     private let budget = InFlightBudget(limit: 4 << 20)
-    /// Until when hosts get no further than a hello; and, without a name, all no further than an ordinary handshake.
+    /// Until when a host gets no further than a hello. Under the empty name: until when nobody has a large handshake.
     private let rests = Mutex<[String: NIODeadline]>([:])
 
     package init() {}
