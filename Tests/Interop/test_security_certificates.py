@@ -72,6 +72,23 @@ def test_a_chain_is_taken_only_up_to_a_size(secure, authority, tmp_path, size, i
     assert {is_served(broker, authority, identity) for _ in range(700 if is_taken else 3)} == {is_taken}
 
 
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+def test_neither_a_ticket_nor_a_slow_principal_builder_counts_against_a_chain(secure, authority, tmp_path, version):
+    identity, filler = issued(authority, tmp_path, 2048, "sha256"), authority.certificate.read_text()
+    identity.write_text(identity.read_text() + filler * (7_000 // len(ssl.PEM_cert_to_DER_cert(filler))))
+    rules = "".join(f"RULE:^CN=([a-z0-9._-]*),OU={team},O=([^,]*),L=([^,]*),C=([^,]*)$/$1/L," for team in range(1000))
+    broker, session = secure(ssl_client_auth="required", ssl_principal_mapping_rules=rules + "DEFAULT"), None
+    context = ssl.create_default_context(cafile=authority.certificate)
+    context.maximum_version = version
+    context.load_cert_chain(identity)
+    for _ in range(3):
+        with Connection("127.0.0.1", broker.ports["SSL"], 15) as opened:
+            opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost", session=session)
+            assert opened.call(API_VERSIONS, 0).error == 0
+            session = opened.socket.session
+            assert session.has_ticket
+
+
 def der(tag, *parts):
     body = b"".join(parts)
     size = len(body).to_bytes(1 + (len(body) > 255), "big")
@@ -147,6 +164,7 @@ def test_who_falls_silent_behind_a_forged_certificate_keeps_its_memory_only_for_
     opened = stranger(broker, HELLO + showing(own, forged(1_000, name), issuer))
     opened.settimeout(40)
     assert ending(opened).endswith(b"\x0e\0\0\0"), "the chain is refused, and tells nothing"
+    until(lambda: "it has stalled" in broker.log(), what="a line in the log")
 
 
 def test_who_is_served_waits_for_few_forged_certificates_that_are_just_cheap_enough(secure, authority):

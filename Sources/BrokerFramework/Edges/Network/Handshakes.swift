@@ -11,10 +11,10 @@ internal import Synchronization
 /// that: so their size is bounded, and one that was costly ends, and others like it are refused for a while.
 package final class Handshakes: Sendable {
     private let turns = Mutex<[ObjectIdentifier: LoopTurns]>([:])
-    /// The most bytes of a hello, and of an ordinary handshake. A large one has twice the latter, while the budget lasts.
-    private static let (helloByteCount, smallByteCount) = (2 << 10, 6 << 10)
+    /// The most bytes of a handshake without certificates, and of an ordinary one. A large one has twice that, while the budget lasts.
+    private static let (plainByteCount, smallByteCount) = (2 << 10, 6 << 10)
     private let budget = InFlightBudget(limit: 4 << 20)
-    /// Until when a host gets no further than a hello. Under the empty name: until when nobody has a large handshake.
+    /// Until when a host shows no certificates. Under the empty name: until when nobody has a large handshake.
     private let rests = Mutex<[String: NIODeadline]>([:])
 
     package init() {}
@@ -39,7 +39,9 @@ package final class Handshakes: Sendable {
         typealias OutboundIn = ByteBuffer
 
         /// Whether the client has agreed; from then on it waits only where the loop is crowded.
-        var isOver = false { didSet { takenByteCount = 0 } }
+        private var isOver: Bool { overAt != nil }
+        /// The thread's milliseconds at that moment: what follows, such as building the principal, is not the client's doing.
+        var overAt: Int? { didSet { takenByteCount = 0 } }
         private var isAnswered = false
         private let all: Handshakes
         private let turns: LoopTurns
@@ -62,13 +64,14 @@ package final class Handshakes: Sendable {
             }
             // A listener that reads by itself would go on doing so. No other limit counts the turns of those who have left.
             let mayWait = waiting.count < 32 && (isOver || all.budget.credit(of: host) < 20_000)
-            guard mayWait else { return context.close(promise: nil) }
+            guard mayWait else { return context.refuse("its host sends more than is worked off") }
             waiting.append(bytes)
             if waiting.count == 1 { awaitTurn(context) }
         }
 
+        /// A hello counts only for its last piece: Java's has a ticket that is as large as its certificates.
         func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-            isAnswered = true
+            if !isAnswered { (isAnswered, passedByteCount) = (true, min(passedByteCount, 1 << 10)) }
             context.write(data, promise: promise)
         }
 
@@ -116,11 +119,8 @@ package final class Handshakes: Sendable {
         private func goOn(_ context: ChannelHandlerContext) {
             guard context.channel.isActive, var bytes = nextPiece() else { return }
             while !isOver, bytes.readableBytes > 0 {
-                guard pass(&bytes, context) else {
-                    let reason = "the client's certificates are too large or too costly, or others' have been just now"
-                    context.fireErrorCaught(PluginError.reject(reason))
-                    return context.close(promise: nil)
-                }
+                if pass(&bytes, context) { continue }
+                return context.refuse("its certificates are too large or too costly, or others' have been just now")
             }
             let end = context.eventLoop.now + .microseconds(500)
             if bytes.readableBytes > 0 { decrypt(bytes, context) }
@@ -138,18 +138,19 @@ package final class Handshakes: Sendable {
             guard count > 0, let piece = bytes.readSlice(length: count) else { return false }
             passedByteCount += count
             // A hello takes as long as the server's own key and authorities make it, and is not refused for that.
-            let (isHello, party) = (passedByteCount <= Handshakes.helloByteCount, passedByteCount > small ? "" : host)
-            guard isHello || all.rests.withLock({ $0[party] }) ?? .distantPast <= loop.now else { return false }
+            let isPlain = !isAnswered || passedByteCount <= Handshakes.plainByteCount
+            let party = passedByteCount > small ? "" : host
+            guard isPlain || all.rests.withLock({ $0[party] }) ?? .distantPast <= loop.now else { return false }
             let begun = Machine.threadMilliseconds
             context.fireChannelRead(NIOAny(piece))
-            let took = Int64(Machine.threadMilliseconds - begun)
+            let took = Int64((overAt ?? Machine.threadMilliseconds) - begun)
             // Each millisecond can leave 100 KB behind, so what is missing has to come the sooner.
             if took > 1, !isOver {
                 loop.assumeIsolated().scheduleTask(in: .milliseconds(40_000 / min(took, 20))) { [weak context] in
-                    if (context?.handler as? Gate)?.isOver == false { context?.close(promise: nil) }
+                    if (context?.handler as? Gate)?.isOver == false { context?.refuse("it has stalled") }
                 }
             }
-            if took <= 50 || isHello { return true }
+            if took <= 50 || isPlain { return true }
             let (now, end) = (loop.now, loop.now + .milliseconds(100 * (took - 50)))
             all.rests.withLock { $0 = $0.filter { $0.value > now }.merging([party: end], uniquingKeysWith: max) }
             return false
@@ -164,8 +165,15 @@ package final class Handshakes: Sendable {
         init(_ gate: Gate) { self.gate = gate }
 
         func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-            if case .handshakeCompleted? = event as? TLSUserEvent { gate.isOver = true }
+            if case .handshakeCompleted? = event as? TLSUserEvent { gate.overAt = Machine.threadMilliseconds }
             context.fireUserInboundEventTriggered(event)
         }
+    }
+}
+
+extension ChannelHandlerContext {
+    fileprivate func refuse(_ reason: String) {
+        fireErrorCaught(PluginError.reject(reason))
+        close(promise: nil)
     }
 }
