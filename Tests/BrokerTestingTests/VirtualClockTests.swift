@@ -41,16 +41,17 @@ struct VirtualClockTests {
 
     @Test func `retention takes what is old when its time has come`() async throws {
         try await withTestBroker(
-            topics: [TestTopic("t", configs: ["retention.ms": "3600000"])], clock: .virtual
+            topics: [TestTopic("t", configs: ["retention.ms": "60000"])],
+            config: ["log.retention.check.interval.ms": "5000"], clock: .virtual
         ) { broker in
             try broker.produce("old", to: "t")
-            await broker.clock.advance(by: .seconds(3000))
+            await broker.clock.advance(by: .seconds(50))
             try broker.produce("new", to: "t")
             #expect(try broker.records(in: "t").count == 2)
-            // The segment goes as a whole, an hour after its newest record.
-            await broker.clock.advance(by: .seconds(3000))
+            // The segment goes as a whole, a minute after its newest record.
+            await broker.clock.advance(by: .seconds(50))
             #expect(try broker.records(in: "t").count == 2)
-            await broker.clock.advance(by: .seconds(1000))
+            await broker.clock.advance(by: .seconds(20))
             #expect(try broker.records(in: "t").isEmpty)
         }
     }
