@@ -145,7 +145,7 @@ final class QuorumSimulation: @unchecked Sendable {
                 },
             policyReview: TopicPolicyReview([], containment: containment, timers: timers, world: world, logger: logger),
             // Much may happen while a snapshot is encoded.
-            workers: BorrowedThreads { [self] work in
+            workers: SlowThreads { [self] work in
                 let time = workTime ?? (chance(20) ? Int64(random.number(1...5000)) : 0)
                 _ = timers.schedule(afterMilliseconds: time, work)
             },
@@ -260,4 +260,15 @@ final class QuorumSimulation: @unchecked Sendable {
         }
         return goal()
     }
+}
+
+/// Only what goes first takes no time.
+private struct SlowThreads: WorkThreads {
+    let begunCount = 0
+    let delay: @Sendable (@escaping @Sendable () -> Void) -> Void
+
+    func run(_ work: @escaping @Sendable () -> Void) { delay(work) }
+    func runFirst(_ work: @escaping @Sendable () -> Void) { work() }
+    func idle() {}
+    func stop() {}
 }

@@ -219,6 +219,9 @@ extension CreateTopicsRequest: ControllerRequest {
         [.cluster(.create)] + topics.flatMap { [.topic(.create, $0.name), .topic(.describeConfigs, $0.name)] }
     }
 
+    /// Each is answered with all its configs.
+    package func touchedByteCount(in image: MetadataImage) -> Int { 256 * topics.count }
+
     package func decide(_ input: inout DecisionInput) -> Decision<Response> {
         let rights = input.context.rights
         func isAllowed(_ topic: CreatableTopic) -> Bool {

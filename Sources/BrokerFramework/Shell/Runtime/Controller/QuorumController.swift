@@ -395,7 +395,7 @@ final class QuorumController {
         _ = timers.schedule(afterMilliseconds: 3000) { [bound] in
             bound.execute { if $0.aside === turn { $0.aside.take()?.end() } }
         }
-        workers.run { [bound, timers, basis = changeCount, begun = timers.now()] in
+        workers.run { [bound, timers, workers, basis = changeCount, begun = timers.now()] in
             let outcome = decide()
             bound.execute { controller in
                 let wasWaitedFor = controller.aside === turn
@@ -406,7 +406,8 @@ final class QuorumController {
                         if wasWaitedFor { return controller.process(command, context, verdicts, then) }
                         return then(.failure(.again("The metadata changed while this was decided; ask for less.")))
                     }
-                    controller.conclude(command, outcome, context, verdicts, then)
+                    // To write the answer takes as long again.
+                    controller.conclude(command, outcome, context, verdicts) { end in workers.runFirst { then(end) } }
                     controller.active?.whenCommitted { _ in
                         _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000, turn.end)
                     }

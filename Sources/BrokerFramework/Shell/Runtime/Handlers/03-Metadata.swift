@@ -66,7 +66,7 @@ struct MetadataHandler: APIHandler {
         let patience = controller.standing == .active ? 5000 : controller.leader < 0 ? 0 : Self.longestElection
         var context = ControllerRequestContext(call, quota)
         // As large as another node will find it, or it would wait there on the connection for small ones.
-        context.byteCount += 16 * (missing.count + 1)
+        context.byteCount += 16 * (missing.count + 1) + creation.touchedByteCount(in: metadata.image)
         controller.submit(creation, for: context, givingUpAfter: patience) { result in
             creations.end(missing)
             let decided = (try? result.get())?.topics ?? []
