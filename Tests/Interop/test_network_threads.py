@@ -6,13 +6,14 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import time
 
 import pytest
 
-from broker import until
+from broker import Broker, until
 from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, PRODUCE, WRITE_TXN_MARKERS
 from records import Record, batch
 from talk import produce
@@ -70,7 +71,7 @@ def test_a_log_that_begins_within_a_batch_is_moved_and_deleted(cluster, tmp_path
 
 
 @contextlib.contextmanager
-def held(nodes, count=3):
+def held(nodes, count=3, first=0):
     """So many of the three network threads of each node stand, as behind a slow disk."""
     ptrace, seize, interrupt, detach, any_thread = ctypes.CDLL(None).ptrace, 0x4206, 0x4207, 17, 0x40000000
     with contextlib.ExitStack() as holds:
@@ -79,7 +80,7 @@ def held(nodes, count=3):
                      for task in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()}
             network = [thread for thread, name in names.items() if "ELT" in name and list(names.values()).count(name) == 3]
             assert len(network) == 3
-            for thread in network[:count]:
+            for thread in network[first:first + count]:
                 if ptrace(seize, thread, 0, 0) != 0:
                     pytest.skip("ptrace is not allowed")
                 holds.callback(ptrace, detach, thread, 0, 0)
@@ -179,3 +180,33 @@ def test_the_logs_that_a_follower_has_to_cut_wait_for_the_disk_together(cluster,
         cluster[1].process.send_signal(signal.SIGCONT)
         until(lambda: all(str(segment) in calls.read_text() for segment in segments), 30, what="a flush of each under way")
     assert [end(cluster, topic, {1, 2}) for topic in topics] == [0] * len(topics)
+
+
+@pytest.mark.parametrize("thread", [0, 1])
+def test_connections_that_wait_for_a_thread_leave_descriptors_to_the_logs(start_broker, monkeypatch, thread):
+    """One of the two does not have the listener."""
+    monkeypatch.setattr(Broker, "prefix", ("prlimit", "--nofile=512"))
+    broker = start_broker({"num.network.threads": 3})
+    with held([broker], 1, first=thread), contextlib.ExitStack() as crowd:
+        for _ in range(900):
+            crowd.enter_context(socket.create_connection((broker.host, broker.port)))
+        time.sleep(1)
+        assert broker.descriptors() < 256
+
+
+def test_a_small_request_for_many_topics_is_decided_and_answered_beside_the_quorum(start_broker):
+    broker = start_broker()
+
+    def spent():
+        """By event loops, and by all other threads."""
+        tasks = list(pathlib.Path(f"/proc/{broker.process.pid}/task").iterdir())
+        return [sum(int((task / "schedstat").read_text().split()[0]) for task in tasks
+                    if ("ELT" in (task / "comm").read_text()) == is_loop) for is_loop in (True, False)]
+
+    with broker.connect(60) as wire:
+        before = spent()
+        for _ in range(20):
+            wire.send(CREATE_TOPICS, 7, topics=[{"name": f"t{n}"} for n in range(400)], validate_only=True)
+            assert len(wire.frame()) > 400_000
+    loops, others = (after - first for after, first in zip(spent(), before))
+    assert loops < others

@@ -1,4 +1,3 @@
-internal import BrokerCLibrary
 package import BrokerPluginAPI
 package import BrokerWorld
 package import NIOCore
@@ -100,8 +99,7 @@ package final class NetworkServer: Sendable {
                     try channel.pipeline.syncOperations.addHandler(AcceptPause())
                 }
             }
-            // About a turn's time: a crowded loop looks only every 20 ms, and a queue that overflows drops everybody's.
-            .serverChannelOption(.maxMessagesPerRead, value: 512)
+            .serverChannelOption(.maxMessagesPerRead, value: UInt(AcceptPause.countAtOnce))
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             // A connection whose request waits is never idle, though its client may have vanished.
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
@@ -229,24 +227,6 @@ package final class NetworkServer: Sendable {
 
     /// How many connections are open.
     package var connectionCount: Int { counts.count }
-}
-
-/// Without descriptors, accepting would fail over and over. SwiftNIO's AcceptBackoffHandler does not take back the read that failed.
-package final class AcceptPause: ChannelInboundHandler, Sendable {
-    package typealias InboundIn = any Channel
-
-    package init() {}
-
-    package func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        let channel = context.channel
-        guard let code = (error as? IOError)?.errnoCode, [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(code) else {
-            return
-        }
-        try? channel.syncOptions?.setOption(.autoRead, value: false)
-        channel.eventLoop.scheduleTask(in: .milliseconds(20)) {
-            try channel.syncOptions?.setOption(.autoRead, value: true)
-        }
-    }
 }
 
 /// Tells a connection to take no more requests and to close when the last answer is sent.
