@@ -28,10 +28,15 @@ def issued(authority, directory, bits, digest):
     return whole
 
 
-def is_served(broker, authority, identity):
+def client_context(authority, identity):
     context = ssl.create_default_context(cafile=authority.certificate)
     context.set_ciphers("DEFAULT:@SECLEVEL=0")
     context.load_cert_chain(identity)
+    return context
+
+
+def is_served(broker, authority, identity, context=None):
+    context = context or client_context(authority, identity)
     with Connection("127.0.0.1", broker.ports["SSL"], 15) as opened:
         try:
             opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost")
@@ -68,8 +73,8 @@ def test_a_certificate_that_breaks_its_own_policy_ends_no_broker(secure, authori
 def test_a_chain_is_taken_only_up_to_a_size(secure, authority, tmp_path, size, is_taken):
     identity, filler = issued(authority, tmp_path, 2048, "sha256"), authority.certificate.read_text()
     identity.write_text(identity.read_text() + filler * (size // len(ssl.PEM_cert_to_DER_cert(filler))))
-    broker = secure(ssl_client_auth="required")
-    assert {is_served(broker, authority, identity) for _ in range(700 if is_taken else 3)} == {is_taken}
+    broker, context = secure(ssl_client_auth="required"), client_context(authority, identity)
+    assert {is_served(broker, authority, identity, context) for _ in range(700 if is_taken else 3)} == {is_taken}
 
 
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
@@ -78,9 +83,8 @@ def test_neither_a_ticket_nor_a_slow_principal_builder_counts_against_a_chain(se
     identity.write_text(identity.read_text() + filler * (7_000 // len(ssl.PEM_cert_to_DER_cert(filler))))
     rules = "".join(f"RULE:^CN=([a-z0-9._-]*),OU={team},O=([^,]*),L=([^,]*),C=([^,]*)$/$1/L," for team in range(1000))
     broker, session = secure(ssl_client_auth="required", ssl_principal_mapping_rules=rules + "DEFAULT"), None
-    context = ssl.create_default_context(cafile=authority.certificate)
+    context = client_context(authority, identity)
     context.maximum_version = version
-    context.load_cert_chain(identity)
     for _ in range(3):
         with Connection("127.0.0.1", broker.ports["SSL"], 15) as opened:
             opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost", session=session)
