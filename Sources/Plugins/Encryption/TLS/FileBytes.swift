@@ -2,8 +2,6 @@ import BrokerPluginAPI
 
 #if canImport(Glibc)
     import Glibc
-#elseif canImport(Musl)
-    import Musl
 #else
     import Darwin
 #endif
@@ -15,7 +13,8 @@ enum FileBytes {
     /// - Throws: why it cannot be read, with the config that names it.
     static func read(_ path: String, for config: String) throws(PluginError) -> [UInt8] {
         func unreadable(_ code: Int32) -> PluginError {
-            .reject("\(config) names \(path), which cannot be read: \(String(cString: strerror(code))).")
+            let name = path.contains("-----BEGIN") ? "PEM text in place of a path" : path
+            return .reject("\(config) names \(name), which cannot be read: \(String(cString: strerror(code))).")
         }
         guard let file = fopen(path, "rb") else { throw unreadable(errno) }
         defer { fclose(file) }

@@ -24,11 +24,10 @@ final class MetricsExporter: Sendable {
         _ config: BrokerConfig, clusterID: String, _ operations: Operations, logger: Logger
     ) throws(BrokerStartError) {
         guard let text = config.text("otlp.endpoint"), !text.isEmpty else { return nil }
-        let isPlain = text.hasPrefix("http://")
-        guard isPlain, let collector = Endpoint("OTLP://" + text.dropFirst("http://".count)), !collector.host.isEmpty
+        guard text.hasPrefix("http://"), let collector = Endpoint(text), !collector.host.isEmpty, !text.contains("@")
         else {
             throw BrokerStartError(
-                "otlp.endpoint is '\(text)'; it must be http://host:port, such as http://127.0.0.1:4318. "
+                "otlp.endpoint must be http://host:port, without a password, such as http://127.0.0.1:4318. "
                     + "A collector beside the broker can send the metrics on encrypted.")
         }
         self.collector = collector
