@@ -68,7 +68,7 @@ struct DevBroker {
     private func seed(_ broker: Broker) async throws {
         guard !topics.topics.isEmpty, let listener = broker.listeners.first else { return }
         let address = BrokerAddress(host: ReadyLine.reachable(listener), port: listener.port)
-        try await topics.create(at: address, try security?.login(of: "admin"))
+        try await topics.create(at: address, try security?.login(of: "admin") ?? ClientSecurity())
     }
 
     /// What to do now, for people.

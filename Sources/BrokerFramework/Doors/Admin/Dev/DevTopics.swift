@@ -100,11 +100,9 @@ struct DevTopics: Sendable, Equatable {
     // MARK: Creating
 
     /// Creates the topics and sends their records; returns when all are there.
-    ///
-    /// - Parameter login: nil where nobody has to log in.
-    func create(at address: BrokerAddress, _ login: ClientSecurity? = nil) async throws(CommandFailure) {
+    func create(at address: BrokerAddress, _ security: ClientSecurity) async throws(CommandFailure) {
         var configuration = ClientConfiguration(bootstrapServers: [address])
-        if let login { configuration.security = login }
+        configuration.security = security
         let cluster = Cluster(configuration)
         do throws(ClientError) {
             for result in try await AdminClient(cluster: cluster).createTopics(topics) { _ = try result.get() }

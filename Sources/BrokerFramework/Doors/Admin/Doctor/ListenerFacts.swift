@@ -41,8 +41,9 @@ struct ListenerFacts: Hashable, Sendable {
         logins: DoctorLogins, seconds: Double
     ) async -> ListenerFacts {
         var facts = ListenerFacts(address: address, configured: configured, answer: .free)
+        let configuration = ClientConfiguration(probing: address, by: logins.brokers, within: seconds)
         do throws(ClientError) {
-            facts.answer = .broker(try await ask(address, nodeID: nodeID, logins, seconds: seconds))
+            facts.answer = .broker(try await ask(configuration, nodeID: nodeID))
         } catch {
             if error.code != .connectionFailed {
                 facts.answer = .foreign("\(error)")
@@ -53,10 +54,7 @@ struct ListenerFacts: Hashable, Sendable {
         return facts
     }
 
-    private static func ask(
-        _ address: BrokerAddress, nodeID: Int32?, _ logins: DoctorLogins, seconds: Double
-    ) async throws(ClientError) -> Told {
-        let configuration = ClientConfiguration(probing: address, by: logins.brokers, within: seconds)
+    private static func ask(_ configuration: ClientConfiguration, nodeID: Int32?) async throws(ClientError) -> Told {
         let metadata = try await Cluster(configuration).refreshAll()
         var told = Told(
             clusterID: metadata.clusterID, brokerCount: metadata.brokers.count,

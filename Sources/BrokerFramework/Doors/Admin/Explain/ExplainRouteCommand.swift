@@ -95,10 +95,8 @@ struct ExplainRouteCommand: AdminCommand {
     }
 
     private func context(_ key: ByteBuffer?, _ count: Int32) -> PartitionerContext {
-        PartitionerContext(
-            topic: topic, key: key, value: nil,
-            headers: header.map { Record.Header(key: $0.name, value: ByteBuffer(string: $0.value)) },
-            partitionCount: count, availablePartitions: Array(0..<count))
+        let headers = header.map { Record.Header(key: $0.name, value: ByteBuffer(string: $0.value)) }
+        return PartitionerContext(topic: topic, key: key, headers: headers, among: count)
     }
 
     private func explain(
@@ -136,5 +134,14 @@ struct ExplainRouteCommand: AdminCommand {
         } json: { partition, keys in
             ["partition": partition, "keys": keys, "of": total]
         }
+    }
+}
+
+extension PartitionerContext {
+    /// A record without a value, for a topic whose partitions all have a leader.
+    init(topic: String, key: ByteBuffer?, headers: [Record.Header] = [], among count: Int32) {
+        self.init(
+            topic: topic, key: key, value: nil, headers: headers, partitionCount: count,
+            availablePartitions: Array(0..<count))
     }
 }

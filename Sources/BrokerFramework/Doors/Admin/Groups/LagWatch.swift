@@ -40,14 +40,13 @@ struct LagWatch: Sendable {
     /// - Returns: nil as long as that is not clear.
     mutating func look(_ lags: some Sequence<PartitionLag>, memberCount: Int, at now: Int64) -> Verdict? {
         var look = Look(time: now)
-        var rest: Offset = 0
         for lag in lags {
             let next = max(lag.committed?.offset ?? 0, lag.startOffset ?? 0)
             guard let end = lag.endOffset, next <= end else { return .unknown }
             look.read += next
             look.written += end
-            rest += lag.lag ?? 0
         }
+        let rest = look.written - look.read
         if rest == 0 { return .caughtUp }
         if memberCount == 0 { return .unread }
         guard let first, let last else {

@@ -67,9 +67,7 @@ struct PluginExamination {
     private static func claims(of partitioner: (any Partitioner)?) -> PartitionerExam.Claims {
         guard let partitioner = partitioner as? any ExplainablePartitioner else { return [] }
         let isDecided = (0..<20).allSatisfy { number in
-            let record = PartitionerContext(
-                topic: "exam", key: ByteBuffer(string: "key-\(number)"), value: nil, partitionCount: 10,
-                availablePartitions: Array(0..<10))
+            let record = PartitionerContext(topic: "exam", key: ByteBuffer(string: "key-\(number)"), among: 10)
             return partitioner.explain(record).partitions.count == 1
         }
         return isDecided ? .keysStay : []

@@ -18,7 +18,7 @@ enum Interruption {
         received.store(0, ordering: .relaxed)
         var action = sigaction()
         // The handler does one atomic store, which is all that is safe there.
-        #if canImport(Glibc) || canImport(Musl)
+        #if canImport(Glibc)
             action.__sigaction_handler.sa_handler = { received.store($0, ordering: .relaxed) }
         #else
             action.__sigaction_u.__sa_handler = { received.store($0, ordering: .relaxed) }

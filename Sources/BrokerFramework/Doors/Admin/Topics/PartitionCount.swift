@@ -35,16 +35,10 @@ enum PartitionCount {
     static func movedKeys(
         from old: Int32, to new: Int32, by partitioner: any ExplainablePartitioner, of topic: String, known: [String]
     ) -> (perCent: Int, staying: [String]) {
-        func stays(_ key: String) -> Bool {
-            let routes = [old, new].map { count in
-                partitioner.explain(
-                    PartitionerContext(
-                        topic: topic, key: ByteBuffer(string: key), value: nil, partitionCount: count,
-                        availablePartitions: Array(0..<count))
-                ).partitions
-            }
-            return routes[0] == routes[1]
+        func route(_ key: String, among count: Int32) -> Range<Int32> {
+            partitioner.explain(PartitionerContext(topic: topic, key: ByteBuffer(string: key), among: count)).partitions
         }
+        func stays(_ key: String) -> Bool { route(key, among: old) == route(key, among: new) }
         return ((0..<1000).count { !stays("\($0)") } / 10, known.filter(stays))
     }
 }

@@ -49,33 +49,27 @@ extension AdminClient {
         states: Set<String> = [], types: Set<String> = []
     ) async throws(ClientError) -> [GroupListing] {
         let found = try await askEach { connection, node throws(ClientError) -> [GroupListing] in
-            try await groups(of: node, over: connection, states: states, types: types)
+            let version = try connection.version(of: ListGroupsRequest.self)
+            let response = try await connection.ask(
+                ListGroupsRequest(
+                    statesFilter: version >= 4 ? states.sorted() : [], typesFilter: version >= 5 ? types.sorted() : []),
+                within: version...version, about: "groups of broker \(node)")
+            var groups = response.groups.map {
+                // Before types there was one.
+                GroupListing(
+                    id: $0.groupID, type: version >= 5 ? $0.groupType.lowercased() : "classic", state: $0.groupState,
+                    protocolType: $0.protocolType)
+            }
+            if version < 4, !states.isEmpty {
+                for (index, description) in await describeGroups(groups.map(\.id)).enumerated() {
+                    groups[index].state = try description.get().state
+                }
+            }
+            let (wantedStates, wantedTypes) = (states.map { $0.lowercased() }, types.map { $0.lowercased() })
+            return groups.filter { states.isEmpty || wantedStates.contains($0.state.lowercased()) }
+                .filter { types.isEmpty || wantedTypes.contains($0.type) }
         }
         return Dictionary(found.map { ($0.id, $0) }) { $1 }.values.sorted { $0.id < $1.id }
-    }
-
-    private func groups(
-        of node: NodeID, over connection: BrokerConnection, states: Set<String>, types: Set<String>
-    ) async throws(ClientError) -> [GroupListing] {
-        let version = try connection.version(of: ListGroupsRequest.self)
-        let response = try await connection.ask(
-            ListGroupsRequest(
-                statesFilter: version >= 4 ? states.sorted() : [], typesFilter: version >= 5 ? types.sorted() : []),
-            within: version...version, about: "groups of broker \(node)")
-        var groups = response.groups.map {
-            // Before types there was one.
-            GroupListing(
-                id: $0.groupID, type: version >= 5 ? $0.groupType.lowercased() : "classic", state: $0.groupState,
-                protocolType: $0.protocolType)
-        }
-        if version < 4, !states.isEmpty {
-            for (index, description) in await describeGroups(groups.map(\.id)).enumerated() {
-                groups[index].state = try description.get().state
-            }
-        }
-        let (wantedStates, wantedTypes) = (states.map { $0.lowercased() }, types.map { $0.lowercased() })
-        return groups.filter { states.isEmpty || wantedStates.contains($0.state.lowercased()) }
-            .filter { types.isEmpty || wantedTypes.contains($0.type) }
     }
 
     /// Describes groups; one result for each, in order. A group that is not there is an error `groupIdNotFound`.
@@ -129,9 +123,7 @@ extension AdminClient {
                 GroupDescription.Member(
                     id: member.memberID, instanceID: member.instanceID, clientID: member.clientID,
                     host: member.clientHost,
-                    assignment: member.assignment.topicPartitions.flatMap { topic in
-                        topic.partitions.map { TopicPartition(topic: topic.topicName, partition: $0) }
-                    }.sorted())
+                    assignment: member.assignment.topicPartitions.flattened(\.topicName, \.partitions).sorted())
             }.sorted { $0.id < $1.id })
     }
 

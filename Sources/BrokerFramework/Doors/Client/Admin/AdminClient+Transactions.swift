@@ -72,9 +72,7 @@ extension AdminClient {
                 id: id, state: found.transactionState, producerID: found.producerID, producerEpoch: found.producerEpoch,
                 timeoutMilliseconds: found.transactionTimeoutMs,
                 started: Timestamp(ifKnown: found.transactionStartTimeMs),
-                partitions: found.topics.flatMap { topic in
-                    topic.partitions.map { TopicPartition(topic: topic.topic, partition: $0) }
-                }.sorted(), coordinator: node)
+                partitions: found.topics.flattened(\.topic, \.partitions).sorted(), coordinator: node)
         }
     }
 

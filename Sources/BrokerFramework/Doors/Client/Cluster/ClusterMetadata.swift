@@ -109,3 +109,10 @@ public struct ClusterMetadata: Sendable, Hashable {
             partitions: partitions.sorted { $0.index < $1.index })
     }
 }
+
+extension Sequence {
+    /// The partitions that a message lists topic by topic, in its order: the reverse of `byTopic`.
+    func flattened(_ topic: (Element) -> String, _ numbers: (Element) -> [PartitionIndex]) -> [TopicPartition] {
+        flatMap { entry in numbers(entry).map { TopicPartition(topic: topic(entry), partition: $0) } }
+    }
+}

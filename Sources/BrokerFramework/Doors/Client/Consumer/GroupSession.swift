@@ -7,9 +7,9 @@ struct GroupSession: Sendable {
         case rule(@Sendable (String) -> Bool)
     }
 
-    let configuration: GroupConfiguration
     let coordinator: Coordinator
     var member: GroupMember
+    var configuration: GroupConfiguration { member.group }
     /// Nil while nothing is subscribed to; partitions may be assigned by hand then.
     var choice: Choice?
     var onRebalance: RebalanceHandler?
@@ -34,7 +34,6 @@ struct GroupSession: Sendable {
     var committer: GroupMember.Identity { choice == nil ? .nobody : member.identity }
 
     init(_ configuration: GroupConfiguration, rack: String?, cluster: Cluster) {
-        self.configuration = configuration
         coordinator = Coordinator(of: .group, configuration.groupID, cluster: cluster)
         let shared = cluster.configuration
         member = GroupMember(

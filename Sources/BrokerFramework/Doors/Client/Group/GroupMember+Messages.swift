@@ -218,13 +218,9 @@ extension GroupMember {
 }
 
 extension ConsumerProtocolSubscription {
-    var owned: [BrokerModel.TopicPartition] {
-        ownedPartitions.flatMap { topic in topic.partitions.map { .init(topic: topic.topic, partition: $0) } }
-    }
+    var owned: [BrokerModel.TopicPartition] { ownedPartitions.flattened(\.topic, \.partitions) }
 }
 
 extension ConsumerProtocolAssignment {
-    var partitions: [BrokerModel.TopicPartition] {
-        assignedPartitions.flatMap { topic in topic.partitions.map { .init(topic: topic.topic, partition: $0) } }
-    }
+    var partitions: [BrokerModel.TopicPartition] { assignedPartitions.flattened(\.topic, \.partitions) }
 }

@@ -39,7 +39,10 @@ extension Broker {
             let chosen = try parts.data.partitions.partition(for: record, of: topic, unless: partition)
             appended = try await perform(batch, on: topic, chosen)
         } catch { throw KafkaError(error) }
-        if !appended.isAcknowledged, let error = await appended.failure() { throw KafkaError(error) }
+        if !appended.isAcknowledged {
+            let failure: PartitionError? = await told { appended.whenAcknowledged(by: .all, within: 30_000, then: $0) }
+            if let failure { throw KafkaError(failure) }
+        }
         return ProducedRecord(partition: appended.partition.topic.partition, offset: appended.baseOffset)
     }
 
@@ -99,13 +102,6 @@ extension Broker {
             if !isRunning { tell(.failure(PartitionError(.brokerNotAvailable, "The broker was stopped."))) }
         }
         return try result.get()
-    }
-}
-
-extension AppendedBatch {
-    /// What keeps the batch from being acknowledged; nil once it is.
-    fileprivate func failure() async -> PartitionError? {
-        await told { tell in whenAcknowledged(by: .all, within: 30_000) { tell($0) } }
     }
 }
 

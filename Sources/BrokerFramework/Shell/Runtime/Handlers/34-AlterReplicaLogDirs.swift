@@ -30,11 +30,11 @@ struct AlterReplicaLogDirsHandler: APIHandler {
     }
 
     private func move(_ topic: String, _ number: PartitionIndex, to path: String) -> ErrorCode {
-        let found = metadata.image.topics[topic]
-        let known = storages.path(of: found.flatMap(storages.chosen))
+        let topics = metadata.image.topics
+        let known = storages.path(of: topics[topic].flatMap(storages.chosen))
         guard path == known || path == known + "/" else { return .logDirNotFound }
-        guard let partitions = found?.partitions, partitions.indices.contains(Int(number))
+        guard let partition = topics.partition(TopicPartition(topic: topic, partition: number))
         else { return .unknownTopicOrPartition }
-        return partitions[Int(number)].replicas.contains(cluster.nodeID) ? .none : .replicaNotAvailable
+        return partition.replicas.contains(cluster.nodeID) ? .none : .replicaNotAvailable
     }
 }

@@ -125,11 +125,11 @@ package final class DirectoryLogs: Sendable {
     ) throws(LogError) -> PartitionLog {
         if let entry = try known(partition, topicID), entry.leaves == nil, let log = entry.log { return log }
         return try inTurn(partition) { () throws(LogError) in
-            // Another thread may have been faster.
             let known = try known(partition, topicID)
-            if let known, known.leaves == nil, let log = known.log { return log }
             var entry: Entry
             if let known, known.leaves == nil { entry = known } else { entry = try begin(partition, topicID) }
+            // Another thread may have been faster.
+            if let log = entry.log { return log }
             let log = try open(partition, configuration, in: &entry)
             state.withLock { $0.entries[partition] = entry }
             countProducers(of: log)

@@ -130,7 +130,7 @@ struct BrokerCollectors: Sendable {
             for partition in topic.partitions {
                 if partition.replicas.contains(node) { replicas += 1 }
                 // The only replica stays the leader while its broker is away.
-                if image.brokers[partition.leader]?.isFenced != false { offline += 1 }
+                if !image.isThere(partition.leader) { offline += 1 }
                 if partition.leader != partition.replicas.first { imbalanced += 1 }
                 guard partition.leader == node else { continue }
                 led += 1

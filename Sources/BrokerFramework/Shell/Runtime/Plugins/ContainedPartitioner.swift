@@ -52,17 +52,14 @@ struct ContainedPartitioner: Sendable {
         let (count, available) = (
             PartitionIndex(clamping: topic.partitions.count), image.availablePartitions(of: topic)
         )
-        func choose(for records: ArraySlice<Record>) -> [PartitionIndex] {
-            records.map { record in
-                partitioner.partition(
-                    for: PartitionerContext(
-                        record, in: topic.name, partitionCount: count, availablePartitions: available))
-            }
-        }
         // Many records at once would look like a slow partitioner.
         return records.chunks(ofCount: 1000).flatMap { records in
             let outcome = use.call(for: records.weight, flaw: { Self.flaw($0, of: count) }) { () throws(Never) in
-                choose(for: records)
+                records.map { record in
+                    partitioner.partition(
+                        for: PartitionerContext(
+                            record, in: topic.name, partitionCount: count, availablePartitions: available))
+                }
             }
             return outcome.value ?? records.map { Self.hashed($0.key, among: count) ?? partition }
         }

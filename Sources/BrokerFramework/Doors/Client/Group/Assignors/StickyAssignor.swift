@@ -26,10 +26,7 @@ public struct StickyAssignor: PartitionAssignor {
             var rest = bytes
             guard let told = try? StickyAssignorUserData.decode(consuming: &rest, version: version, isUntrusted: true)
             else { continue }
-            let had = told.previousAssignment.flatMap { topic in
-                topic.partitions.map { TopicPartition(topic: topic.topic, partition: $0) }
-            }
-            return (had, told.generation)
+            return (told.previousAssignment.flattened(\.topic, \.partitions), told.generation)
         }
         return ([], -1)
     }

@@ -10,7 +10,6 @@ struct StickyBalancer {
     private let group: GroupSubscription
     /// Places in `group.members`, by topic.
     private let subscribers: [String: [Int]]
-    private let topics: [(topic: String, count: PartitionIndex, members: [Int])]
     /// Who had a partition, if that is clear.
     private var owner: [TopicPartition: Int] = [:]
     private var held: [[String: [PartitionIndex]]]
@@ -19,12 +18,12 @@ struct StickyBalancer {
     /// - Parameter claims: what each of `group.members` says it had, and in which generation.
     init(_ group: GroupSubscription, claims: [(partitions: [TopicPartition], generation: Int32)]) {
         self.group = group
-        topics = group.subscribers
+        let topics = group.subscribers
         subscribers = Dictionary(uniqueKeysWithValues: topics.map { ($0.topic, $0.members) })
         held = Array(repeating: [:], count: group.members.count)
         load = Array(repeating: 0, count: group.members.count)
         settle(claims)
-        balance()
+        balance(topics)
     }
 
     /// The youngest generation is right; where two claim the same in one generation, neither is.
@@ -43,14 +42,12 @@ struct StickyBalancer {
     var assignment: [String: [TopicPartition]] {
         var assignment: [String: [TopicPartition]] = [:]
         for (place, member) in group.members.enumerated() {
-            assignment[member.id] = held[place].flatMap { topic, partitions in
-                partitions.map { TopicPartition(topic: topic, partition: $0) }
-            }.sorted()
+            assignment[member.id] = held[place].flattened(\.key, \.value).sorted()
         }
         return assignment
     }
 
-    private mutating func balance() {
+    private mutating func balance(_ topics: [(topic: String, count: PartitionIndex, members: [Int])]) {
         var free: [(topic: String, partition: PartitionIndex, takers: [Int])] = []
         for (topic, count, members) in topics {
             let takers = Set(members)
