@@ -48,7 +48,7 @@ lives() {
     export SWIFT_DETERMINISTIC_HASHING=1
     swift_test --filter "$simulations"
     Scripts/build-static.sh Simulation
-    .build-dist/release/Simulation --examine --accidents --brokers 200 --clusters 100
+    .build-dist/release/Simulation --examine --accidents --brokers 400 --clusters 200
 }
 
 # Templates and examples, outside the repository.

@@ -5,10 +5,10 @@
     struct DescriptorTests {
         @Test func `tasks may wait for a thread while no descriptor is left`() async {
             await #expect(processExitsWith: .success) {
-                // The main thread takes one when it begins to wait.
-                try await Task.sleep(for: .milliseconds(200))
+                // The main queue takes one for its first job.
+                await Task { @MainActor in }.value
                 await withTaskGroup(of: Void.self) { group in
-                    // Dispatch looks at its threads every second.
+                    // Dispatch looks at its threads every second, by a clock that cannot be handed in.
                     let end = ContinuousClock.now + .milliseconds(2500)
                     for _ in 0..<256 { group.addTask { while .now < end { usleep(10_000) } } }
                     var none = rlimit(rlim_cur: 0, rlim_max: 0)

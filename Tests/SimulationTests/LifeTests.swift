@@ -5,7 +5,7 @@ import Testing
 /// Any life a directory may have loses nothing that was acknowledged. `make simulate` lives as many as one likes.
 struct LifeTests {
     @Test func `whatever happens to a broker and its disk, nothing that was acknowledged is lost`() async throws {
-        try await RandomLives.ofBrokers.run(0..<8)
+        try await RandomLives.ofBrokers.run(0..<20)
     }
 
     /// With the assertions of a debug build. `Simulation --accidents` lives all their numbers.
