@@ -49,7 +49,7 @@ package protocol ControllerRequest: ControllerCommand {
     /// Everything it wants to do; whether it may is in the rights that it is decided with.
     func actions(in image: MetadataImage) -> [AuthorizableAction]
 
-    /// How much of the metadata is judged anew for it, however small it is itself.
+    /// How much of the metadata is judged anew or told for it, however small it is itself.
     func touchedByteCount(in image: MetadataImage) -> Int
 
     /// What it changes, for who audits: names, and never values, which may be secrets.
@@ -118,7 +118,7 @@ package struct ControllerRequestContext: Sendable {
     package var rights: Rights
     /// Whether the broker of the controller's own node asks, which knows everything that is committed.
     package var isLocal = false
-    /// The size of a client's request, and of what is judged anew for it.
+    /// The size of a client's request, and of what is judged anew or told for it.
     package var byteCount = 0
     /// Whether deciding it may take seconds.
     package var isLarge: Bool { byteCount > 8 << 10 && client != nil }

@@ -55,7 +55,7 @@ final class QuorumController {
     ///   - bootstrapRecords: what the metadata of a new cluster begins with.
     ///   - channel: the way to the active controller where that is another node; nil if there is no other.
     ///   - watch: notices when the processes of brokers end; nil to go by their silence alone.
-    ///   - workers: where snapshots are written, and large requests decided.
+    ///   - workers: where snapshots are written, and large requests decided and answered.
     init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
